@@ -45,6 +45,8 @@ export type Ask = (name: string, type: 'A' | 'AAAA' | 'SRV') => Promise<DnsAnswe
 export class DnsConnection implements Disposable {
   /** Set once the connection has failed or was closed. Every query then gets this problem. */
   failure: NoAnswer | undefined
+  /** True if the connection failed because the server stopped responding. */
+  hasTimedOut: boolean = false
   readonly label: string
   readonly #socket: Socket
   readonly #waiting = new Map<number, (response: Packet | NoAnswer) => void>()
@@ -83,7 +85,10 @@ export class DnsConnection implements Disposable {
       if (isSilent()) this.#send('localhost', Packet.TYPE.A, { rd: 0 })
     }, QUERY_TIMEOUT_MS / 2)
     using _timeout = setTimeout(() => {
-      if (isSilent()) this.#fail('no response')
+      if (isSilent()) {
+        this.hasTimedOut = true
+        this.#fail('no response')
+      }
       resolve({ problem: 'no response' })
     }, QUERY_TIMEOUT_MS)
     const id = this.#send(name, type, { rd: 1 })

@@ -1,4 +1,4 @@
-import type { DnsServer } from './dns-connection.ts'
+import type { DnsServer, NoAnswer } from './dns-connection.ts'
 import { HostAddresses } from './host-addresses.ts'
 import { ServerLists, type Lists } from './server-lists.ts'
 
@@ -20,6 +20,8 @@ export class ListReader implements Disposable {
   #servers: readonly DnsServer[] = []
   #current: ServerLists | undefined
   #partialSince: number | undefined
+  /** The names without an answer in the last round in which other names had one. */
+  #unanswered: ReadonlyMap<string, NoAnswer> = new Map()
 
   /** `findServers` is called again whenever all of its servers have failed. */
   constructor(
@@ -44,12 +46,16 @@ export class ListReader implements Disposable {
       const [server] = this.#servers
       if (server === undefined) break
       const lists = await this.#readFrom(server)
-      const failures = [...lists.values()].filter((list) => 'problem' in list)
-      if (failures.length < lists.size) {
-        this.#noteAnswers(failures.length === 0)
+      const failures = listUnanswered(lists)
+      if (failures.size < lists.size) {
+        this.#unanswered = failures
+        this.#noteAnswers(failures.size === 0)
         return lists
       }
-      problems.add(`${this.#current?.label}: ${failures[0]?.problem}`)
+      // Each name must get its full chance on the next server, or that one could fail unasked.
+      this.#unanswered = new Map()
+      const [first] = failures.values()
+      problems.add(`${this.#current?.label}: ${first?.problem}`)
       this.#leaveServer()
     }
     const problem = [...problems].toSorted().join('; ') || 'no server was found'
@@ -61,8 +67,8 @@ export class ListReader implements Disposable {
   }
 
   #readFrom(server: DnsServer): Promise<Lists> {
-    // A server closes idle connections, as during a long `--run`. That is no failure.
-    if (this.#current?.isOpen !== true) this.#current = new ServerLists(server, this.#hosts)
+    if (this.#current === undefined || this.#current.needsReconnect)
+      this.#current = new ServerLists(server, this.#hosts, this.#unanswered)
     return this.#current.readRound(this.#names)
   }
 
@@ -80,4 +86,10 @@ export class ListReader implements Disposable {
     this.#partialSince = undefined
     this.#servers = this.#servers.slice(1)
   }
+}
+
+function listUnanswered(lists: Lists): ReadonlyMap<string, NoAnswer> {
+  const unanswered = new Map<string, NoAnswer>()
+  for (const [name, list] of lists) if ('problem' in list) unanswered.set(name, list)
+  return unanswered
 }

@@ -20,11 +20,16 @@ export type Lists = ReadonlyMap<string, UpstreamList | NoAnswer>
 export class ServerLists implements Disposable {
   readonly #connection: DnsConnection
   readonly #hosts: HostAddresses
-  readonly #latest = new Map<string, UpstreamList | NoAnswer>()
+  readonly #latest: Map<string, UpstreamList | NoAnswer>
   /** The reads that are under way. A name has at most one, so its lists arrive in order. */
   readonly #reads = new Map<string, Promise<void>>()
 
-  constructor(server: DnsServer, hosts: HostAddresses) {
+  /**
+   * The first round waits for every name, except those in `unanswered`. The previous connection had
+   * no answer for them, so they are probably slow on this one too.
+   */
+  constructor(server: DnsServer, hosts: HostAddresses, unanswered: ReadonlyMap<string, NoAnswer>) {
+    this.#latest = new Map(unanswered)
     this.#connection = new DnsConnection(server)
     this.#hosts = hosts
   }
@@ -33,8 +38,12 @@ export class ServerLists implements Disposable {
     return this.#connection.label
   }
 
-  get isOpen(): boolean {
-    return this.#connection.failure === undefined
+  /**
+   * True if the connection has ended, although the server may be well. A server closes idle
+   * connections, as during a long `--run`.
+   */
+  get needsReconnect(): boolean {
+    return this.#connection.failure !== undefined && !this.#connection.hasTimedOut
   }
 
   /** True if the last round has left a slow name behind, whose read has not ended yet. */

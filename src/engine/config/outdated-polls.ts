@@ -8,6 +8,8 @@ import type { ConfigListener, WatchedConfig } from './listener.ts'
 const KEPT_MS = 10_000
 /** The oldest reports make room for new ones beyond this number. */
 const REPORTS_MAX = 10_000
+/** The unsettled polls that an entry keeps. A stuck client can poll as fast as it is answered. */
+const UNSETTLED_MAX = 64
 
 /** What a client said about one config in its last outdated poll. */
 export type PollReport = Pick<ConfigListener, 'reader' | 'watched' | 'md5' | 'requestedAt'>
@@ -16,8 +18,12 @@ interface Entry {
   readonly path: string
   readonly report: PollReport
   readonly expiresAt: number
-  /** The number of outdated polls that neither a fetch nor a current poll has followed. */
-  unsettled: number
+  /**
+   * For each outdated poll that neither a fetch nor a current poll has followed, the time at which
+   * it stops counting, oldest first. A client settles the newest, so one missed fetch expires even
+   * while the client keeps polling.
+   */
+  readonly unsettled: number[]
   /** The number of outdated polls that a fetch has followed, but no current poll yet. */
   fetched: number
 }
@@ -53,9 +59,10 @@ export class OutdatedPolls {
       const report = { reader, watched: { ref, md5 }, md5, requestedAt }
       const path = configPath(ref)
       const key = keyOf(reader, path)
-      const { unsettled = 0, fetched = 0 } = this.#entries.get(key) ?? {}
+      const { unsettled: earlier = [], fetched = 0 } = this.#entries.get(key) ?? {}
+      const unsettled = [...earlier, expiresAt].slice(-UNSETTLED_MAX)
       this.#entries.delete(key)
-      this.#entries.set(key, { path, report, unsettled: unsettled + 1, fetched, expiresAt })
+      this.#entries.set(key, { path, report, unsettled, fetched, expiresAt })
     }
     this.#dropExpired()
   }
@@ -67,25 +74,25 @@ export class OutdatedPolls {
     const entry = this.#entries.get(key)
     if (entry === undefined) return
     if (entry.fetched > 0) entry.fetched -= 1
-    else entry.unsettled -= 1
-    if (entry.unsettled + entry.fetched === 0) this.#entries.delete(key)
+    else entry.unsettled.pop()
+    if (entry.unsettled.length + entry.fetched === 0) this.#entries.delete(key)
   }
 
   /** Records that a client has fetched the current version of a config. */
   recordFetch(reader: ConfigReader, ref: ConfigRef): void {
     if (this.#entries.size === 0) return
     const entry = this.#entries.get(keyOf(reader, configPath(ref)))
-    if (entry === undefined || entry.unsettled === 0) return
-    entry.unsettled -= 1
+    if (entry === undefined || entry.unsettled.length === 0) return
+    entry.unsettled.pop()
     entry.fetched += 1
   }
 
   /** Returns the reports about the config at `path`. */
   list(path: string): readonly PollReport[] {
     this.#dropExpired()
-    const entries = this.#entries
-      .values()
-      .filter((entry) => entry.path === path && entry.unsettled > 0)
+    const now = this.#clock.now()
+    const isBehind = ({ unsettled }: Entry): boolean => (unsettled.at(-1) ?? now) > now
+    const entries = this.#entries.values().filter((entry) => entry.path === path && isBehind(entry))
     return entries.map(({ report }) => report).toArray()
   }
 

@@ -76,7 +76,14 @@ test('a client whose polls end at once is listed until it fetches or falls silen
   await poll('old')
   await poll('new')
   expect(await shown()).toMatchObject(behind)
-  await fetch()
+
+  // The fetch that was missed there does not count for ever against a script that keeps polling.
+  for (let second = 0; second < 10; second++) {
+    fixture.clock.pass(1_000)
+    await poll('old')
+    await fetch()
+  }
+  expect(await shown()).toMatchObject({ clients: [] })
   fixture.clock.pass(10_000)
 
   // A current neighbour on the same host does not hide a client that is stuck.

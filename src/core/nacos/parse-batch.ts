@@ -119,19 +119,27 @@ export function parseInstanceUpdate(
 }
 
 /**
- * Returns the part of an update that the second entry of an address gets too: what takes that entry
- * offline, or brings it back. Returns undefined if the update does neither. Metadata and ordinary
- * changes of weight are left out, so that a client does not replace the values of a service file.
+ * Returns the part of an update of `own` that the second entry of its address gets too, or
+ * undefined if there is none. An update that takes the address offline always reaches the twin. One
+ * that brings it back does so only if `own` was offline in the same way, because otherwise the twin
+ * is offline for a reason of its own. Metadata and ordinary changes of weight never reach the twin,
+ * so that a client does not replace the values of a service file.
  */
 export function twinPatchOf(
   update: InstanceUpdater,
+  own: Registration,
   twin: Registration,
 ): InstancePatch | undefined {
-  const { enabled = twin.enabled, weight = twin.weight } = update(twin)
-  const switchesEnabled = enabled !== twin.enabled
-  const crossesZero = weight > 0 !== twin.weight > 0
-  if (!switchesEnabled && !crossesZero) return undefined
-  return { ...(switchesEnabled && { enabled }), ...(crossesZero && { weight }) }
+  const { enabled, weight } = update(own)
+  const disables = enabled === false && twin.enabled
+  const enables = enabled === true && !own.enabled && !twin.enabled
+  const removesWeight = weight === 0 && twin.weight > 0
+  const restoresWeight = weight !== undefined && weight > 0 && own.weight === 0 && twin.weight === 0
+  const patch = {
+    ...((disables || enables) && { enabled }),
+    ...((removesWeight || restoresWeight) && { weight }),
+  }
+  return Object.keys(patch).length === 0 ? undefined : patch
 }
 
 function incorrect(): CairnError {

@@ -77,3 +77,13 @@ test.each([`PUT ${INSTANCE}`, 'POST /cairn/v1/instance/override?serviceName=orde
     expect(await declared()).toMatchObject({ weight: 1 })
   },
 )
+
+test('an ordinary update leaves a declared entry offline that was parked on purpose', async () => {
+  await using fixture = await start()
+  await fixture.text(`PUT ${INSTANCE}&ip=10.0.0.1&ephemeral=false&weight=0&enabled=false`)
+  await fixture.text(`PUT ${INSTANCE}&ip=10.0.0.1&weight=2&enabled=true`)
+  const { instances } = JSON.parse(await fixture.text('GET /cairn/v1/service?serviceName=orders'))
+  expect(instances).toContainEqual(
+    expect.objectContaining({ metadata: { from: 'file' }, weight: 0, excluded: 'disabled' }),
+  )
+})

@@ -41,7 +41,7 @@ export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       // The twin is persistent, and so cannot have an override that expires.
       const isTemporary = input.forMs !== undefined || input.scope === 'address'
       const twin = isTemporary ? undefined : findTwin(naming.find(grant), input, instance)
-      const twinPatch = twin && twinPatchOf(input.makePatch, twin)
+      const twinPatch = twin && twinPatchOf(input.makePatch, instance, twin)
       if (twin !== undefined && twinPatch !== undefined)
         await overrides.set(grant, twin.key, { ...input, makePatch: () => twinPatch })
       const pending = overrides.set(grant, instance.key, input)

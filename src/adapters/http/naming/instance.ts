@@ -117,7 +117,7 @@ function patchAddress(
   { existing, twin }: { readonly existing: Instance; readonly twin: Instance | undefined },
   amendment: InstanceUpdater,
 ): MaybePromise<readonly Instance[]> {
-  const twinPatch = twin && twinPatchOf(amendment, twin)
+  const twinPatch = twin && twinPatchOf(amendment, existing, twin)
   if (twin === undefined || twinPatch === undefined)
     return overrides.patch(grant, existing.key, amendment)
   return Promise.resolve(overrides.patch(grant, twin.key, () => twinPatch)).then(() =>

@@ -396,12 +396,16 @@ describe.skipIf(!HAS_CHROMIUM)('what is down stands out (skipped without Chromiu
     await markUnhealthy('open', '10.1.0.3')
     await apply('six', { instances: ['[fd00::1]:80'] })
     await api().register('parked', '10.1.0.4', 80, '&enabled=false')
+    for (const label of ['web', 'web-v2'])
+      await api().call('PUT', `/cairn/v1/record?name=${label}.example&values=${label}.nacos`)
     await browser.visit(urlOf('web/names'), async (page) => {
       const dead = answerOf(page, 'web-v2.nacos').locator('.state.bad')
       await dead.getByText('Down: clients get no address').waitFor()
       await answerOf(page, 'web.nacos').getByText('10.1.0.1').waitFor()
-      // The extra name and the name of the cluster `b` are down.
-      await expect.poll(() => page.locator('td .state.bad').count()).toBe(2)
+      await answerOf(page, 'web-v2.example').getByText('Down: clients get no address').waitFor()
+      await answerOf(page, 'web.example').getByText('10.1.0.1').waitFor()
+      // The extra name, its alias and the name of the cluster `b` are down.
+      await expect.poll(() => page.locator('td .state.bad').count()).toBe(3)
       expect(await page.getByRole('main').innerText()).not.toContain('NOERROR')
       expect(await auditLanguages(page, 'dead-name')).toEqual([])
       for (const [name, text] of [

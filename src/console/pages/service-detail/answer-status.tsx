@@ -2,12 +2,13 @@
 // cannot tell: a name without a healthy instance gets NOERROR with no records, and so does an A
 // query for a healthy IPv6 service. The cases, in the order in which they are tested:
 //
-// 1. The answer has records. It is an outage only if none of the name's instances is healthy, so
-//    that fail-open returns the unhealthy ones.
-// 2. The answer is empty, and the service is stopped, as when all instances are drained.
-// 3. The answer is empty, and the name is down or has no healthy instance. The second test is for
-//    the name of a cluster, which has no status of its own.
-// 4. Otherwise, the name works, and only lacks records of the queried type.
+// 1. The answer has records, but no instance is healthy, so fail-open returns the unhealthy ones.
+// 2. The answer has records other than CNAMEs. An alias returns its CNAME even if the target is
+//    down, so a CNAME alone proves nothing.
+// 3. The service is stopped, as when all instances are drained.
+// 4. The name is down or has no healthy instance. The second test is for the name of a cluster,
+//    which has no status of its own.
+// 5. Otherwise, the name works. If the answer is empty, it only lacks records of the queried type.
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { defineTexts } from '../../i18n.ts'
@@ -33,10 +34,11 @@ type AnswerState = 'served' | 'failOpen' | 'stopped' | 'down' | 'noRecords'
 
 export function answerStateOf({ answer, status, decided }: DnsExplainResponse): AnswerState {
   const lacksHealthy = decided?.healthy === 0
-  if (answer.length > 0) return lacksHealthy && decided.isProtected ? 'failOpen' : 'served'
+  if (answer.length > 0 && lacksHealthy && decided.isProtected) return 'failOpen'
+  if (answer.some(({ type }) => type !== 'CNAME')) return 'served'
   if (status?.status === 'stopped') return 'stopped'
   if (status?.status === 'down' || lacksHealthy) return 'down'
-  return 'noRecords'
+  return answer.length > 0 ? 'served' : 'noRecords'
 }
 
 /** Says what clients get for a name. Shows nothing if they get healthy instances. */

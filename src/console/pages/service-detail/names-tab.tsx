@@ -34,9 +34,11 @@ export function NamesTab({ serviceId, service }: ServiceTabProps) {
             <td>
               <Copyable text={name} />
             </td>
-            <td class="narrow" />
-            <td>
+            <td class="narrow nowrap">
               <a href={linkTo(['records'], { search: name })}>{texts.storedAlias}</a>
+            </td>
+            <td>
+              <Answer serviceId={serviceId} name={name} type="A" />
             </td>
           </tr>
         ))}

@@ -31,7 +31,10 @@ export interface DnsExplainResponse {
   readonly service?: { readonly name: string; readonly namespace: string } | undefined
   /** The status of a service's name, including that of a vanished service that is down. */
   readonly status?: NameStatusJson | undefined
-  /** Up to 100 stored names that lead to this name of the service, if the caller may read any. */
+  /**
+   * Up to 100 stored names that lead to the service, if the caller may read any. For an extra name
+   * of the service, only those that lead to that name.
+   */
   readonly aliases?: readonly string[] | undefined
   /** The display name of the namespace of `meant`, if the query named another namespace. */
   readonly meantNamespace?: string | undefined

@@ -5,7 +5,6 @@ import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { AliasEnd, NameView } from '../../core/risks/name-view.ts'
-import type { ServiceAnswer } from '../../core/risks/service-view.ts'
 import { aliasTargetOf } from '../../core/risks/target-index.ts'
 import type { TargetState, TargetStatus } from '../../core/risks/target-status.ts'
 import type { Action } from '../auth/actions.ts'
@@ -54,15 +53,11 @@ export class AliasTargets {
   }
 
   /**
-   * Returns the stored names that lead to a service, or with `only` to one of its names. Returns
+   * Returns the stored names that lead to a service, or only to its name `extraName`. Returns
    * undefined if the user may read none.
    */
-  listAliases(
-    grant: Reader,
-    ref: ServiceRef,
-    only?: Pick<ServiceAnswer, 'extraName'>,
-  ): readonly string[] | undefined {
-    const all = this.#deps.localNames.listAliases(ref, only).take(NAMES_MAX).toArray()
+  listAliases(grant: Reader, ref: ServiceRef, extraName?: string): readonly string[] | undefined {
+    const all = this.#deps.localNames.listAliases(ref, extraName).take(NAMES_MAX).toArray()
     const names = all.filter((name) => grant.mayAccessRecords('read', name, false))
     return names.length === 0 ? undefined : names.map((name) => name.slice(0, -1)).toSorted()
   }

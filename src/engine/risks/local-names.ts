@@ -6,12 +6,7 @@ import { isWildcard, shortNameOf } from '../../core/dns/stored/names.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { NameView } from '../../core/risks/name-view.ts'
-import {
-  hostTargetOf,
-  listLabels,
-  ServiceView,
-  type ServiceAnswer,
-} from '../../core/risks/service-view.ts'
+import { hostTargetOf, listLabels, ServiceView } from '../../core/risks/service-view.ts'
 import { TargetIndex } from '../../core/risks/target-index.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
@@ -80,11 +75,10 @@ export class LocalNames {
   }
 
   /**
-   * Yields the stored names that lead to a service, also through other stored aliases. With `only`,
-   * it yields just those that lead to one name of the service: its extra name `only.extraName`, or
-   * its own name if that is undefined.
+   * Yields the stored names that lead to a service, also through other stored aliases. With
+   * `extraName`, it yields just those that lead to that name of the service.
    */
-  *listAliases(ref: ServiceRef, only?: Pick<ServiceAnswer, 'extraName'>): Generator<string, void> {
+  *listAliases(ref: ServiceRef, extraName?: string): Generator<string, void> {
     const { store, registry } = this.#deps
     const service = findService(registry.snapshot, ref)
     const view = this.view()
@@ -95,7 +89,7 @@ export class LocalNames {
     for (const name of found) {
       const first = view.trace(name).find((at) => at.kind === 'service')
       if (first === undefined || first.service !== service) continue
-      if (only !== undefined && first.extraName !== only.extraName) continue
+      if (extraName !== undefined && first.extraName !== extraName) continue
       yield name
       const further = isWildcard(name)
         ? store.aliases.aliasesBelow(name.slice(2))

@@ -309,7 +309,7 @@ test('a service shows its aliases, and a host is known by its record', async () 
   expect(await hosts.json()).toMatchObject({ hosts: [{ hostName: 'vm7.example' }] })
 })
 
-test('why lists only the aliases of the name that it explains', async () => {
+test('why lists all aliases of a service, but only its own of an extra name', async () => {
   await outputOf('service add pg names.pg-master=kind=a names.pg-replica=kind=b check=none')
   await outputOf('instance add pg 10.9.7.2:80 --metadata kind=a')
   await outputOf('instance add pg 10.9.7.3:80 --metadata kind=b')
@@ -317,7 +317,9 @@ test('why lists only the aliases of the name that it explains', async () => {
   for (const label of ['master', 'replica'])
     await outputOf(`record add ${label}.pg.example pg-${label}.nacos`)
   expect(await outputOf('why replica.pg.example')).toContain('Aliases: replica.pg.example\n')
-  expect(await outputOf('why pg')).toContain('Aliases: pg.example\n')
+  expect(await outputOf('why pg')).toContain(
+    'Aliases: master.pg.example, pg.example, replica.pg.example\n',
+  )
   expect(await outputOf('service show pg')).toMatch(/master\.pg\.example[^]*replica\.pg\.example/)
 })
 

@@ -100,9 +100,7 @@ export function explainEndpoint(deps: HttpDeps): AnyEndpoint {
       ...routingToJson(deps, grant, explanation),
       aliases:
         explanation.service &&
-        deps.aliasTargets.listAliases(grant, refOf(explanation.service), {
-          extraName: explanation.extraName,
-        }),
+        deps.aliasTargets.listAliases(grant, refOf(explanation.service), explanation.extraName),
       isOverloaded: explanation.service && (deps.load.overload !== undefined || undefined),
     }
     const { service } = explanation

@@ -248,7 +248,9 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     const zone =
       `${id}.example. 60 IN SOA ns1.nacos. admin.example. 1 60 60 60 60\n` +
       ['', 'sub.'].map((label) => `${label}${id}.example. 60 IN NS ns1.nacos.\n`).join('')
-    const file = pick(['', '', '', zone]) + lines.join('')
+    const alias = `${aliasName(id)}. 60 IN ALIAS ${ANCHOR.serviceName}.nacos.\n`
+    const address = `${aliasName(id)}. 60 IN A ${pickAddress(scene)}\n`
+    const file = pick(['', '', '', zone]) + lines.join('') + pick(['', alias, alias + address])
     const argv = ['record', 'import', 'input', '--owner', id, '--prune', '--force']
     return { form: { content: file, owner: id, prune: true, force: true }, argv, file }
   },

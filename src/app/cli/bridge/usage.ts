@@ -36,8 +36,8 @@ export const BRIDGE_USAGE: CommandUsage<'status' | 'check', BridgeFlag> = define
     },
     {
       verbs: 'all',
-      text: `  To configure a bridge, add a section [bridge.NAME] with url =
-  "http://HOST:8848".
+      text: `  To configure a bridge, add a section [bridge.NAME] with
+  url = "http://HOST:8848".
 `,
     },
   ],

@@ -131,7 +131,7 @@ export class DatabaseConnections {
     const own = connectionsOf(server, checkId)
     for (const each of own.slice(0, own.indexOf(connection) + 1)) each.isAnswered = true
     if (isLatest) this.#remember(checkId, rejection && { rejection })
-    if (attempt.awaitsOptionalReply) this.#keepOpen(connection)
+    if (attempt.awaitsOptionalReply) this.#keepOneOptional(server, connection)
     if (result.outcome === 'silent' || result.error === 'refused') dropOptional(server)
 
     for (const run of server.runs.filter((each) => each.checkId === checkId)) {
@@ -169,6 +169,18 @@ export class DatabaseConnections {
     return result
   }
 
+  /**
+   * Lets one connection of a check wait for an optional reply. Two overlapping runs can both have
+   * sent a query that hangs. Keeping both would leave no room, and so fail a server that works.
+   */
+  #keepOneOptional(server: Server, connection: Connection): void {
+    const hasAnother = connectionsOf(server, connection.checkId).some(
+      (each) => each !== connection && each.attempt.awaitsOptionalReply,
+    )
+    if (hasAnother) connection.attempt.abort()
+    else this.#keepOpen(connection)
+  }
+
   /** Lets a connection for which no run waits continue, for as long as its host has it too. */
   #keepOpen(connection: Connection): void {
     if (connection.giveUpTimer !== undefined) return
@@ -200,8 +212,11 @@ function connectionsOf({ connections }: Server, checkId: string): readonly Conne
 
 /** Returns true if a check may open another connection to a server. */
 function hasRoom(server: Server, checkId: string): boolean {
-  const own = connectionsOf(server, checkId).length
-  if (own > 0) return own < PER_CHECK_MAX && server.connections.length < PER_SERVER_MAX
+  const own = connectionsOf(server, checkId)
+  if (own.length >= PER_CHECK_MAX) return false
+  // A connection that only waits for an optional reply cannot serve as the check's first.
+  const hasFirst = own.some(({ attempt }) => !attempt.awaitsOptionalReply)
+  if (hasFirst) return server.connections.length < PER_SERVER_MAX
   const overdue = server.connections.filter(({ giveUpTimer }) => giveUpTimer !== undefined)
   return overdue.length < OVERDUE_PER_SERVER_MAX
 }

@@ -193,3 +193,26 @@ test('connections that are never answered are replaced ever more rarely', async 
   expect(database.attempts).toHaveLength(16)
   expect(database.attempts.filter(({ isOpen }) => isOpen)).toHaveLength(2)
 })
+
+test('two overlapping runs whose optional queries hang leave room for the next', async () => {
+  const database = new FakeDatabase(FROZEN)
+  database.start()
+  database.start()
+  for (const attempt of database.attempts) attempt.answerWithoutOptionalReply()
+  await vi.advanceTimersByTimeAsync(0)
+  const next = database.start()
+  expect(database.at(2).endpoint.skipsOptionalQueries).toBe(true)
+  await database.at(2).answer(PASSED)
+  expect(next()).toEqual(PASSED)
+})
+
+test('the hanging optional queries of three checks of one server fail none of them', async () => {
+  const database = new FakeDatabase(FROZEN)
+  for (const settings of ['a', 'b', 'c']) {
+    database.start(settings)
+    database.at(-1).answerWithoutOptionalReply()
+  }
+  const next = database.start('a')
+  await database.at(3).answer(PASSED)
+  expect(next()).toEqual(PASSED)
+})

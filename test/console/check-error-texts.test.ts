@@ -8,7 +8,7 @@ afterEach(() => setLanguage('en'))
 test('health check errors are described in words, and unknown codes are shown unchanged', () => {
   setLanguage('en')
   const codes = ['status_503', 'mysql_1045', 'refused', 'new_code']
-  expect(codes.map(describeCheckError)).toEqual([
+  expect(codes.map((code) => describeCheckError(code))).toEqual([
     'HTTP 503',
     'MySQL 1045: wrong user or password',
     'connection refused',
@@ -21,6 +21,6 @@ test('health check errors are described in words, and unknown codes are shown un
 test('every cause of a failure has a Chinese text', () => {
   setLanguage('zh')
   const codes = Object.values(DATABASE_ERRORS).flatMap((list) => list.split(' '))
-  const texts = [...Object.keys(FAILURE_TEXTS), ...codes].map(describeCheckError)
+  const texts = [...Object.keys(FAILURE_TEXTS), ...codes].map((code) => describeCheckError(code))
   expect(texts.filter((text) => !/\p{Script=Han}/u.test(text))).toEqual([])
 })

@@ -148,10 +148,17 @@ export async function observe(
   return { ...answer, others, target, emptyShares, addresses: ownAddresses }
 }
 
-/** Returns true if a client gets the address of the version `v2`, and never another one. */
-export async function getsOnlyCanary(dns: DnsClient, name: string): Promise<boolean> {
+/**
+ * Returns true if a client gets the version `v2`, and no other instance of its own site, whose
+ * addresses are `local`. A site without IPv6 may get its AAAA answers from another site.
+ */
+export async function getsOnlyCanary(
+  dns: DnsClient,
+  name: string,
+  local: readonly string[],
+): Promise<boolean> {
   for (let lookup = 0; lookup < CANARY_LOOKUPS; lookup++) {
-    const addresses = await listAddresses(dns, name)
+    const addresses = (await listAddresses(dns, name)).filter((ip) => local.includes(ip))
     if (addresses.length === 0 || addresses.some((ip) => VERSIONS[ip] !== 'v2')) return false
   }
   return true

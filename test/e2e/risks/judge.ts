@@ -245,10 +245,10 @@ export class Judge implements Disposable {
       if (metadata['dns.split'] !== 'version=v2:10') continue
       const name = serviceName(id, label)
       for (const site of ['east', 'west'] as const) {
-        const hasCanary = instances.some(
-          ({ ip, cluster, state }) => VERSIONS[ip] === 'v2' && cluster === site && state === 'well',
-        )
-        if (hasCanary && (await getsOnlyCanary(this.#clients[site], name))) found.set(name, site)
+        const local = instances
+          .filter(({ cluster, state }) => cluster === site && state === 'well')
+          .map(({ ip }) => ip)
+        if (await getsOnlyCanary(this.#clients[site], name, local)) found.set(name, site)
       }
     }
     return found

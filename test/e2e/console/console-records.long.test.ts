@@ -158,7 +158,7 @@ test.skipIf(!HAS_CHROMIUM)(
 
         await page.getByRole('link', { name: 'target healthy' }).click()
         await page.getByRole('link', { name: 'DNS names' }).click()
-        await page.getByRole('row', { name: /crm.lan.*Alias of this service/ }).waitFor()
+        await page.getByRole('row', { name: /crm.lan.*127.0.0.1/ }).waitFor()
         await page.getByRole('button', { name: 'Delete service' }).click()
         await page.getByRole('dialog').getByText('web.nacos is in use').waitFor()
         await page.getByRole('dialog').getByText('crm.lan is an alias of web.nacos').waitFor()

@@ -53,7 +53,7 @@ assert.equal(
   stderr.replaceAll(/\d+ MB free/g, '… MB free'),
   [
     ...names.map((name) => `admin@${addressOf(name)}: ${UNFIT[name as keyof typeof UNFIT]}`),
-    'admin@10.0.0.99: 10.0.0.99: no route to host',
+    'admin@10.0.0.99: 10.0.0.99: no route to host (if ssh works with this host, add --openssh)',
     'Nothing was changed.',
     '',
   ].join('\n'),

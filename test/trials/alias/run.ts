@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '../../support/eventually.ts'
 import { enterNamespaces } from '../../support/network.ts'
 import { logStep } from '../cluster/set-up.ts'
@@ -119,13 +120,15 @@ cairn(`record delete ${APEX} CAA`)
 await expectStaticOnSecondaries()
 assert.equal(dig(SECONDARIES.knot, 'TYPE65401'), '')
 
-/** Waits for the change to reach Cairn's own answer. No cache may then delay it. */
+/** Waits for the change to reach Cairn's own answer. No cache may then delay it further. */
 async function expectShares(
   subject: string,
   shares: Readonly<Record<string, number>>,
 ): Promise<void> {
   const addresses = new Set(Object.keys(shares))
   await eventually(() => assert.deepEqual(new Set(lookUp('glibc', CAIRN)), addresses))
+  // BIND counts in whole seconds, and keeps an answer with a TTL of 0 until the second has ended.
+  await sleep(1_000)
   const counts = [CAIRN, UNBOUND, BIND].flatMap((resolver) =>
     ['glibc', 'musl'].map((libc) => {
       const found = lookUp(libc, resolver)

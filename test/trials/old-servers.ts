@@ -1,11 +1,13 @@
 // old-servers.ts COMMAND PREVIOUS_COMMAND [VERSION...]: runs the newest transcript against servers
-// of older releases. The new build must print and return what the previous release does.
+// of older releases. The new build must print and return what the previous release does,
+// apart from the listed corrections.
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { execSync } from 'node:child_process'
 import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { findBreaks } from '../released/compare-listings.ts'
+import { CORRECTIONS } from '../released/corrections.ts'
 import { replayListings } from '../released/listings.ts'
 import { RELEASES } from '../released/releases.ts'
 
@@ -27,7 +29,7 @@ for (const version of versions.length > 0 ? versions : ['0.5.0', NEWEST]) {
     replayListings(transcript, previous, server),
     replayListings(transcript, next, server),
   ])
-  deepStrictEqual(findBreaks(expected, found), [])
+  deepStrictEqual(findBreaks(expected, found, CORRECTIONS[NEWEST]), [])
   const count = found.match(/^[$+] /gm)?.length ?? 0
   const failed = found.match(/^\[exit /gm)?.length ?? 0
   ok(failed < count / 2, `${failed} of ${count} commands failed against ${version}`)

@@ -20,7 +20,7 @@ export interface Expectation {
 
 /** Compares what each application's own callback last got with what the script has written. */
 export class Judge {
-  readonly clients: readonly ClientProcess[]
+  clients: readonly ClientProcess[]
   hasFailed = false
 
   constructor(clients: readonly ClientProcess[]) {
@@ -34,6 +34,11 @@ export class Judge {
       faults = this.clients.flatMap((client) => findFaults(client, state))
       assert.ok(faults.length === 0)
     }, withinMs).catch(() => this.fail(step, faults.join('; ')))
+  }
+
+  /** Stops judging some clients. */
+  ignore(isIgnored: (client: ClientProcess) => boolean): void {
+    this.clients = this.clients.filter((client) => !isIgnored(client))
   }
 
   /** Reports a fault. The script goes on, so that one run finds all faults. */

@@ -71,9 +71,12 @@ async function runSeed(seed: number): Promise<boolean> {
   const pairs = PAIRS.toSorted((a, b) => rankOf(a) - rankOf(b))
   for (const step of [
     'begin',
-    ...pairs,
+    ...pairs.filter((pair) => pair !== 'correct'),
     ...(values.restore ? (['restore'] as const) : []),
+    // This step comes last, because a client that hangs in it could take no further one.
+    'correct',
   ] as const) {
+    if (step === 'correct') judge.ignore(({ program }) => program.hangsOnCorrections === true)
     await script[step]()
     console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${step}`)
   }

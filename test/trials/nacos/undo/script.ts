@@ -17,8 +17,8 @@ const SERVICE = { namespaceId: NAMESPACE, groupName: 'G', serviceName: 'shop' }
 const CALLBACK_MS = 1_000
 /** Longer than the interval between two pushes of a service. */
 const DENIED_MS = 1_000
-/** Python checks only every 30 s whether it must subscribe again. */
-const RECONNECT_MS = 30_000 + DELIVERY_MS
+/** After a restart, Python subscribes again within 30 s, and Rust listens again within 60 s. */
+const RECONNECT_MS = 60_000 + DELIVERY_MS
 /** Longer than an instance stays in DNS without its client. */
 const EXPIRY_MS = 70_000
 

@@ -30,8 +30,8 @@ export interface ClientProgram extends Packages {
   readonly needsQuickRestart?: boolean
   /** Whether a listener keeps the content of a deleted config. See the README's known limits. */
   readonly ignoresDeletions?: boolean
-  /** Whether the client hangs if a config changes again while it fetches the first change. */
-  readonly hangsOnCorrections?: boolean
+  /** Whether the client can hang if a config changes while it fetches an earlier change. */
+  readonly hangsOnOverlappingChanges?: boolean
   /** Whether `.ci/run clients` runs the client. */
   readonly isInCi?: boolean
 }
@@ -131,7 +131,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     needs: RUST,
     run: (folder) => [process.execPath, `${folder}/rust-0.8.mjs`, RUST],
     ignoresDeletions: true,
-    hangsOnCorrections: true,
+    hangsOnOverlappingChanges: true,
     hasNaming: true,
     isConnected: true,
     lacksTls: true,

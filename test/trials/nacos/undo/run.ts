@@ -11,7 +11,7 @@ import { ClientProcess, fetchPackages, selectByName } from '../client.ts'
 import { CLIENTS } from '../clients/list.ts'
 import { LOGIN } from '../operator.ts'
 import { Judge } from './judge.ts'
-import { BURST_CONFIGS, PAIRS, prepare, Script } from './script.ts'
+import { BURST_CONFIGS, OVERLAPPING_PAIRS, PAIRS, prepare, Script, type Pair } from './script.ts'
 import { Site } from './site.ts'
 
 /** Covers a notice and two repetitions. */
@@ -67,19 +67,18 @@ async function runSeed(seed: number): Promise<boolean> {
     await runBursts(script, Number(values.bursts))
     return !judge.hasFailed
   }
-  const rankOf = (pair: string): number => random.fork(pair).between(0, 1e9)
-  const pairs = PAIRS.toSorted((a, b) => rankOf(a) - rankOf(b))
-  for (const step of [
-    'begin',
-    ...pairs.filter((pair) => pair !== 'correct'),
-    ...(values.restore ? (['restore'] as const) : []),
-    // This step comes last, because a client that hangs in it could take no further one.
-    'correct',
-  ] as const) {
-    if (step === 'correct') judge.ignore(({ program }) => program.hangsOnCorrections === true)
-    await script[step]()
-    console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${step}`)
+  const rankOf = (pair: Pair): number => random.fork(pair).between(0, 1e9)
+  const takeSteps = async (steps: readonly (Pair | 'begin' | 'restore')[]): Promise<void> => {
+    for (const step of steps) {
+      await script[step]()
+      console.log(`${((performance.now() - began) / 1_000).toFixed(1).padStart(6)} s  ${step}`)
+    }
   }
+  await takeSteps(['begin', ...PAIRS.toSorted((a, b) => rankOf(a) - rankOf(b))])
+  if (values.restore) await takeSteps(['restore'])
+  // These come last, because a client that hangs in them could take no further step.
+  judge.ignore(({ program }) => program.hangsOnOverlappingChanges === true)
+  await takeSteps(OVERLAPPING_PAIRS)
   return !judge.hasFailed
 }
 

@@ -35,13 +35,16 @@ export const PAIRS = [
   'rollBack',
   'stopGray',
   'stopTagged',
-  'changeTogether',
-  'correct',
   'recreate',
   'undrain',
   'regrant',
   'restart',
 ] as const
+
+/** In these pairs, a config changes while the clients still fetch an earlier change. */
+export const OVERLAPPING_PAIRS = ['changeTogether', 'correct'] as const
+
+export type Pair = (typeof PAIRS | typeof OVERLAPPING_PAIRS)[number]
 
 /** Enables authentication, and saves the first state in a backup that lacks the signing key. */
 export async function prepare(site: Site, folder: string, needsBackup: boolean): Promise<void> {
@@ -58,7 +61,7 @@ export async function prepare(site: Site, folder: string, needsBackup: boolean):
   await site.command('auth revoke-tokens')
 }
 
-/** Makes changes and undoes them. The methods that `PAIRS` names can run in any order. */
+/** Makes changes and undoes them. The methods that `Pair` names can run in any order. */
 export class Script {
   readonly #site: Site
   readonly #judge: Judge

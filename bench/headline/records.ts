@@ -8,7 +8,7 @@ import { showProgress, type Comparison, type Contender, type Turn } from './comp
 import { lookUp, prepareBind, prepareCairn, prepareKnot, startServing } from './primaries.ts'
 import type { Primary } from './primaries.ts'
 
-const SIZES = [10_000, 100_000]
+const WITH_SECONDARY = 'a secondary and 2 updates per second'
 const UPDATE_PAUSE_MS = 500
 
 interface Updated extends Contender {
@@ -23,37 +23,44 @@ const addressOf = (n: number): number[] => [10, n >> 16, (n >> 8) & 255, n & 255
 /** Measures a zone in which each name has one address, and each update replaces one. */
 export async function compareRecords(comparison: Comparison): Promise<void> {
   const { only, isTiny, rounds } = comparison.options
-  for (const size of isTiny ? [100] : SIZES) {
-    const [start, memory, update, secondary] = [
-      'first answer after a start',
-      'settled memory',
-      'signed update',
-      'a secondary and 2 updates per second',
-    ]
-      .map((what) => `${size.toLocaleString('en')} records: ${what}`)
-      .map((row) => (only.test(row) ? row : undefined))
-    if ((start ?? memory ?? update ?? secondary) === undefined) continue
-    const primaries = await preparePrimaries(comparison, size)
-    for (let round = 0; round < (start ? rounds : 0); round++) {
-      for (const primary of primaries) {
-        await using server = await startServing(primary, [SERVER_CORE, CLIENT_CORE])
-        comparison.record(server, { row: start ?? '', value: server.readyMs, unit: ' ms' })
-      }
+  const [size, smallerSize] = isTiny ? [100, 10] : [100_000, 10_000]
+  const [start, memory, update, secondary, smaller] = [
+    nameRow(size, 'first answer after a start'),
+    nameRow(size, 'settled memory'),
+    nameRow(size, 'signed update'),
+    nameRow(size, WITH_SECONDARY),
+    nameRow(smallerSize, WITH_SECONDARY),
+  ].map((row) => (only.test(row) ? row : undefined))
+  const isWanted = (start ?? memory ?? update ?? secondary) !== undefined
+  const primaries = isWanted ? await preparePrimaries(comparison, size) : []
+  for (let round = 0; round < (start ? rounds : 0); round++) {
+    for (const primary of primaries) {
+      await using server = await startServing(primary, [SERVER_CORE, CLIENT_CORE])
+      comparison.record(server, { row: start ?? '', value: server.readyMs, unit: ' ms' })
     }
-    if (memory ?? update) {
-      await using stack = new AsyncDisposableStack()
-      const all: Updated[] = []
-      for (const primary of primaries) all.push(await startUpdated(stack, primary))
-      if (memory) await comparison.recordSettledMemory({ [memory]: all })
-      if (update) {
-        await comparison.takeTurns(update, all, {
-          warmUpSeconds: ({ server }) => (comparison.options.builds.has(server.name) ? 6 : 1),
-          measure: (each, seconds) => measureUpdates(update, each, seconds),
-        })
-      }
-    }
-    if (secondary) await compareWithSecondaries(comparison, secondary, primaries)
   }
+  if (memory ?? update) {
+    await using stack = new AsyncDisposableStack()
+    const all: Updated[] = []
+    for (const primary of primaries) all.push(await startUpdated(stack, primary))
+    if (memory) await comparison.recordSettledMemory({ [memory]: all })
+    if (update) {
+      await comparison.takeTurns(update, all, {
+        warmUpSeconds: ({ server }) => (comparison.options.builds.has(server.name) ? 6 : 1),
+        measure: (each, seconds) => measureUpdates(update, each, seconds),
+      })
+    }
+  }
+  if (secondary) await compareWithSecondaries(comparison, secondary, primaries)
+  // The smaller zone shows whether the cost of a transfer grows with the zone.
+  if (smaller) {
+    const smallerPrimaries = await preparePrimaries(comparison, smallerSize)
+    await compareWithSecondaries(comparison, smaller, smallerPrimaries)
+  }
+}
+
+function nameRow(size: number, what: string): string {
+  return `${size.toLocaleString('en')} records: ${what}`
 }
 
 async function preparePrimaries(comparison: Comparison, size: number): Promise<Primary[]> {

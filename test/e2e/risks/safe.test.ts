@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
+import { eventually } from '../../support/eventually.ts'
 import { runInProcess } from '../../support/in-process.ts'
 import { IS_LONG, seedCount } from '../../support/long.ts'
 import { sendRequest } from '../../support/send-request.ts'
@@ -34,6 +35,15 @@ function cairn(line: string, file = '', key?: string): Promise<CairnRunResult> {
   for (const name of ['input', 'input.toml']) writeFileSync(join(folder, name), file)
   const env = key === undefined ? {} : { CAIRN_KEY: key, CAIRN_SERVER_DATA_DIR: 'none' }
   return runInProcess([...line.split(' '), '--server', url], { folder, env })
+}
+
+/** After the many lookups of an earlier test, the server records a lookup only at its next tick. */
+async function lookUp(name: string, countedFor = name): Promise<void> {
+  using dns = new DnsClient(server.dns)
+  await dns.query(name, 'A')
+  await eventually(async () => {
+    expect((await cairn(`callers ${countedFor}`)).stdout).toContain('127.0.0.1')
+  })
 }
 
 test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async () => {
@@ -138,8 +148,7 @@ test('a lookup of an ALIAS counts for its service, which --safe keeps', async ()
   expect(await cairn(add)).toMatchObject({ code: 3 })
   await cairn('instance add till 127.0.0.6:0')
   expect(await cairn(add)).toMatchObject({ code: 0 })
-  using dns = new DnsClient(server.dns)
-  await dns.query('till.corp.example', 'A')
+  await lookUp('till.corp.example', 'till.nacos')
   const { code, stdout } = await cairn('service delete till --safe -o json')
   expect(code).toBe(3)
   expect(JSON.parse(stdout)).toMatchObject([
@@ -160,8 +169,7 @@ test('--safe keeps a name whose use is unknown, and names its callers and aliase
 
   await cairn('instance add legacy 127.0.0.7:0')
   await cairn('record add shop.corp.example ALIAS legacy.nacos')
-  using dns = new DnsClient(server.dns)
-  await dns.query('legacy.nacos', 'A')
+  await lookUp('legacy.nacos')
   const { code, stderr } = await cairn('service delete legacy --safe')
   expect(code).toBe(3)
   expect(stderr).toContain(
@@ -194,8 +202,7 @@ test('--accept retires one name, and a second mistake is still refused', async (
   const apply = 'apply input.toml --owner retire --prune'
   const tables = ['old', 'vital'].map((name) => `[service.${name}]\ninstances = ["127.0.0.9:1"]\n`)
   await cairn(apply, tables.join(''))
-  using dns = new DnsClient(server.dns)
-  await dns.query('old.nacos', 'A')
+  await lookUp('old.nacos')
 
   const used = await cairn(`${apply} --safe`, tables[1])
   expect(used).toMatchObject({ code: 3, stderr: expect.stringMatching(/--accept old.nacos\n$/) })

@@ -42,6 +42,25 @@ test.each([
   expect(await findWait(http.table, () => http.text(request))).toBe(wait)
 })
 
+test('the response to a namespace alias waits until the DNS threads have it', async () => {
+  const asked = Promise.withResolvers<void>()
+  const applied = Promise.withResolvers<void>()
+  await using http = new HttpFixture({
+    whenDnsSettingsApplied: () => {
+      asked.resolve()
+      return applied.promise
+    },
+  })
+  await http.text(`POST /nacos/v1/ns/instance?${INSTANCE}&namespaceId=n1`)
+  let hasResponse = false
+  const response = http.text('PUT /cairn/v1/namespace/alias?namespaceId=n1&alias=prod')
+  await Promise.race([asked.promise, response.then(() => (hasResponse = true))])
+  for (let turn = 0; turn < 20; turn++) await new Promise((done) => setImmediate(done))
+  expect(hasResponse).toBe(false)
+  applied.resolve()
+  expect(JSON.parse(await response)).toMatchObject({ alias: 'prod', changed: true })
+})
+
 test('the response to a registration over gRPC waits for DNS', async () => {
   await using grpc = await GrpcFixture.start()
   const client = await grpc.connect()

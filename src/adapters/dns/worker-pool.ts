@@ -250,6 +250,14 @@ export class DnsWorkerPool {
     return Promise.all(replies)
   }
 
+  /**
+   * Resolves once every worker has applied the settings that were sent to it so far. A worker takes
+   * its messages in order, so a reply to any request proves that. Rejects if one does not reply.
+   */
+  async whenSettingsApplied(): Promise<void> {
+    await this.askForwarders({})
+  }
+
   /** Live views of the workers' counters, in worker order. */
   get counters(): readonly Float64Array[] {
     return this.#counters.map((buffer) => new Float64Array(buffer))

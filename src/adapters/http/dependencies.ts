@@ -287,6 +287,8 @@ export interface HttpDeps
    * briefly, so the caller must read it immediately.
    */
   explain(question: ExplainQuery, grant: Grant<ReadOwnAccount>): Explanation | Promise<Explanation>
+  /** Resolves once this member's DNS threads have the current settings, such as namespace aliases. */
+  readonly whenDnsSettingsApplied: () => Promise<void>
   /** Returns the status of DNS forwarding. */
   forwarding(): Promise<ForwardingResponse>
   /** Drops a domain and the names below it from the forwarding cache of all members. */

@@ -337,7 +337,10 @@ export class HttpListeners {
     }
   }
 
-  #dnsHandlers(): Pick<HttpDeps, 'explain' | 'forwarding' | 'flushCache'> {
+  #dnsHandlers(): Pick<
+    HttpDeps,
+    'explain' | 'forwarding' | 'flushCache' | 'whenDnsSettingsApplied'
+  > {
     const { explainer, settings, dns, forwarding, engine } = this.#options
     return {
       explain: createExplainHandler({
@@ -351,6 +354,7 @@ export class HttpListeners {
         titleOf: (id) => engine.namespaces.nameOf(id),
         snapshot: () => engine.registry.snapshot,
       }),
+      whenDnsSettingsApplied: () => dns.whenSettingsApplied(),
       forwarding: () => forwarding.read(),
       flushCache: createCacheFlush(settings.server.name, forwarding, engine),
     }

@@ -338,6 +338,7 @@ export class HttpFixture implements AsyncDisposable {
       },
       zones: () => this.zones,
       topNames: async () => this.busiest,
+      whenDnsSettingsApplied: async () => {},
       flushCache: async (_grant, name) => ({ name, members: [], missedMembers: [] }),
       forwarding: async () => ({
         routes: [],

@@ -11,7 +11,7 @@ import { inspect, isDeepStrictEqual } from 'node:util'
 import type { RiskReport } from '../../../src/api/risks.ts'
 import type { ServiceResponse } from '../../../src/api/services.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
-import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { DnsClient } from '../../support/dns-client.ts'
 import { runInProcess } from '../../support/in-process.ts'
 import { seedObservation } from '../../support/caller-table.ts'
 import { sendRequest } from '../../support/send-request.ts'
@@ -110,8 +110,6 @@ export class Judge implements Disposable {
         const said = await (isCommand
           ? this.#runCommand(change, id, site)
           : this.#submit(route, change))
-        if (route === 'PUT /namespace/alias' && said !== undefined)
-          await this.#waitForAlias(id, site, change.form['alias'] !== '')
         const before = site
         site = await this.#observe(id)
         const way = isCommand ? [change.argv?.join(' '), change.file] : [route, change.form]
@@ -238,17 +236,6 @@ export class Judge implements Disposable {
     }
     await this.#flushFirstLookups(site)
     return site
-  }
-
-  /** On a busy host, a namespace's alias reaches DNS a moment after the response. */
-  async #waitForAlias(id: string, { services }: Site, hasAlias: boolean): Promise<void> {
-    for (const label of ['api', 'web', 'link'].filter((it) => services.has(it))) {
-      await eventually(async () => {
-        const response = await this.#clients.inside.query(serviceName(`${id}-alias`, label), 'SRV')
-        const isKnown = rcodeOf(response) !== 'NXDOMAIN'
-        if (isKnown !== hasAlias) throw new Error(`the alias of ${id} has not reached DNS`)
-      })
-    }
   }
 
   /** The version `v2` is a canary while it has 10%. With 100%, it is the stable version. */

@@ -47,7 +47,10 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
 }
 
 /** Returns the endpoint that sets or removes the label that stands for a namespace in DNS names. */
-export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): AnyEndpoint {
+export function aliasEndpoint({
+  namespaces,
+  whenDnsSettingsApplied,
+}: Pick<HttpDeps, 'namespaces' | 'whenDnsSettingsApplied'>): AnyEndpoint {
   return apiEndpoint({
     route: 'PUT /namespace/alias',
     parse: ({ params }) => ({
@@ -61,6 +64,7 @@ export function aliasEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>): Any
         check({ alias: before })
       })
       if (outcome === 'not_found') throw namespaceNotFound(id)
+      await whenDnsSettingsApplied()
       const changed = outcome === 'updated'
       return jsonReply({ namespace: id, alias, changed })
     },

@@ -1,4 +1,5 @@
 import type { InstanceStateCode, StateReason } from '../../api/services.ts'
+import { isHostDown } from '../../core/registry/host-health.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { InstanceRole } from '../../core/registry/roles.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
@@ -87,7 +88,10 @@ export class HostQueries {
     this.#scans = new ScanQueue(deps.clock)
   }
 
-  /** Lists the first `limit` hosts whose address contains `search`. */
+  /**
+   * Lists up to `limit` hosts whose address contains `search`. If not all of them fit, those that
+   * are down come first, so that the limit hides no outage.
+   */
   async list(grant: Grant<ListNamespaces>, search: string, limit: number): Promise<HostList> {
     const needle = search.trim().toLowerCase()
     const host = canonicalHost(needle)
@@ -112,7 +116,7 @@ export class HostQueries {
       if (!(ip.includes(host) || hosts.has(ip)) || hostRules.list(grant, ip).length === 0) continue
       hosts.set(ip, { well: 0, unhealthy: 0, draining: 0, off: 0, ...hosts.get(ip), isKept: true })
     }
-    const listed = hosts.entries().take(limit)
+    const listed = (hosts.size > limit ? withDownFirst(hosts) : hosts.entries()).take(limit)
     return { count: hosts.size, hosts: Array.from(listed, ([ip, counts]) => ({ ip, ...counts })) }
   }
 
@@ -189,4 +193,9 @@ export class HostQueries {
       }
     })
   }
+}
+
+function* withDownFirst(hosts: ReadonlyMap<string, HostCounts>): Generator<[string, HostCounts]> {
+  yield* hosts.entries().filter(([, counts]) => isHostDown(counts))
+  yield* hosts.entries().filter(([, counts]) => !isHostDown(counts))
 }

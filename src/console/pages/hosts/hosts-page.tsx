@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { HostListResponse } from '../../../api/hosts.ts'
+import { isHostDown, type HostHealth } from '../../../core/registry/host-health.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Filter } from '../../components/filter.tsx'
@@ -48,25 +49,16 @@ function HostList() {
 }
 
 type Host = HostListResponse['hosts'][number]
-type HealthCounts = Pick<Host, 'well' | 'unhealthy'>
-
-/**
- * Returns true if every instance that should serve on the host is unhealthy. Drained and offline
- * instances do not count, because somebody took them out of traffic on purpose.
- */
-function isDown({ well, unhealthy }: HealthCounts): boolean {
-  return unhealthy > 0 && well === 0
-}
 
 /** Puts the hosts that are down first, and orders both groups by address. */
 function compareHosts(a: Host, b: Host): number {
-  return Number(isDown(b)) - Number(isDown(a)) || ADDRESS_ORDER.compare(a.ip, b.ip)
+  return Number(isHostDown(b)) - Number(isHostDown(a)) || ADDRESS_ORDER.compare(a.ip, b.ip)
 }
 
-function UnhealthyTag(counts: HealthCounts) {
+function UnhealthyTag(counts: HostHealth) {
   const texts = hostTexts()
   if (counts.unhealthy === 0) return null
-  if (isDown(counts)) return <span class="tag long bad">{texts.down(counts.unhealthy)}</span>
+  if (isHostDown(counts)) return <span class="tag long bad">{texts.down(counts.unhealthy)}</span>
   return <span class="tag long warn">{texts.unhealthy(counts.unhealthy)}</span>
 }
 

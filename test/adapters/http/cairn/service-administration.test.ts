@@ -282,6 +282,21 @@ test('a host has the instances of all namespaces that the caller may read', asyn
   })
 })
 
+test('a list of hosts that the limit cuts keeps the hosts that are down', async () => {
+  await using fixture = new Fixture()
+  for (const last of [1, 2, 3]) {
+    const instance = `serviceName=web&ip=10.0.0.${last}&port=80&ephemeral=false`
+    await fixture.text(`POST /nacos/v1/ns/instance?${instance}&healthy=${last !== 3}`)
+  }
+  const list = async (limit: number): Promise<unknown[]> => {
+    const { hosts } = await fixture.json(`GET /cairn/v1/hosts?limit=${limit}`)
+    return asObjects(hosts).map(({ ip }) => ip)
+  }
+  expect(await list(2)).toEqual(['10.0.0.3', '10.0.0.1'])
+  // A complete list keeps its released order.
+  expect(await list(3)).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.3'])
+})
+
 test.each([
   ['reader@public', [200, 403, 403]],
   ['writer@other', [403, 403, 403]],

@@ -12,6 +12,8 @@ interface HostSummaryJson extends Readonly<Record<InstanceStateCode, number>> {
   readonly hostName?: string | undefined
   /** How many of the `off` instances a drain has disabled. Absent if none. */
   readonly offDrained?: number | undefined
+  /** Present if the host has an unhealthy instance and no healthy one. Since 0.11.0. */
+  readonly isDown?: true | undefined
   /** Present if a rule drains the instances that register on the host. */
   readonly isKept?: true | undefined
   /** The names of up to three of the host's services. Since 0.9.0. */

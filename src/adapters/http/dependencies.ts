@@ -287,7 +287,7 @@ export interface HttpDeps
    * briefly, so the caller must read it immediately.
    */
   explain(question: ExplainQuery, grant: Grant<ReadOwnAccount>): Explanation | Promise<Explanation>
-  /** Resolves once this member's DNS threads have the current settings, such as namespace aliases. */
+  /** Resolves once this member's DNS threads have the current settings, such as aliases. */
   readonly whenDnsSettingsApplied: () => Promise<void>
   /** Returns the status of DNS forwarding. */
   forwarding(): Promise<ForwardingResponse>

@@ -1,5 +1,4 @@
 import type { InstanceStateCode, StateReason } from '../../api/services.ts'
-import { isHostDown } from '../../core/registry/host-health.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { InstanceRole } from '../../core/registry/roles.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
@@ -41,10 +40,15 @@ interface HostCounts extends Record<InstanceStateCode, number> {
   hasMoreServices?: true
 }
 
+interface HostSummary extends Readonly<HostCounts> {
+  readonly ip: string
+  readonly isDown?: true
+}
+
 interface HostList {
   /** The number of matching hosts, including those beyond the limit. */
   readonly count: number
-  readonly hosts: readonly (Readonly<HostCounts> & { readonly ip: string })[]
+  readonly hosts: readonly HostSummary[]
 }
 
 export interface HostInstanceView extends Impact<string> {
@@ -117,7 +121,7 @@ export class HostQueries {
       hosts.set(ip, { well: 0, unhealthy: 0, draining: 0, off: 0, ...hosts.get(ip), isKept: true })
     }
     const listed = (hosts.size > limit ? withDownFirst(hosts) : hosts.entries()).take(limit)
-    return { count: hosts.size, hosts: Array.from(listed, ([ip, counts]) => ({ ip, ...counts })) }
+    return { count: hosts.size, hosts: Array.from(listed, ([ip, counts]) => summarize(ip, counts)) }
   }
 
   /** Lists the first `limit` instances that are registered with an address or host name. */
@@ -196,6 +200,18 @@ export class HostQueries {
 }
 
 function* withDownFirst(hosts: ReadonlyMap<string, HostCounts>): Generator<[string, HostCounts]> {
-  yield* hosts.entries().filter(([, counts]) => isHostDown(counts))
-  yield* hosts.entries().filter(([, counts]) => !isHostDown(counts))
+  yield* hosts.entries().filter(([, counts]) => isDown(counts))
+  yield* hosts.entries().filter(([, counts]) => !isDown(counts))
+}
+
+function summarize(ip: string, counts: HostCounts): HostSummary {
+  return { ip, ...counts, ...(isDown(counts) && { isDown: true }) }
+}
+
+/**
+ * Returns true if every instance that should serve on the host is unhealthy. Drained and offline
+ * instances do not count, because somebody took them out of traffic on purpose.
+ */
+function isDown({ well, unhealthy }: HostCounts): boolean {
+  return unhealthy > 0 && well === 0
 }

@@ -1,6 +1,5 @@
 import { useMemo } from 'preact/hooks'
 import type { HostListResponse } from '../../../api/hosts.ts'
-import { isHostDown, type HostHealth } from '../../../core/registry/host-health.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Filter } from '../../components/filter.tsx'
@@ -52,13 +51,13 @@ type Host = HostListResponse['hosts'][number]
 
 /** Puts the hosts that are down first, and orders both groups by address. */
 function compareHosts(a: Host, b: Host): number {
-  return Number(isHostDown(b)) - Number(isHostDown(a)) || ADDRESS_ORDER.compare(a.ip, b.ip)
+  return Number(b.isDown === true) - Number(a.isDown === true) || ADDRESS_ORDER.compare(a.ip, b.ip)
 }
 
-function UnhealthyTag(counts: HostHealth) {
+function UnhealthyTag(counts: Pick<Host, 'unhealthy' | 'isDown'>) {
   const texts = hostTexts()
   if (counts.unhealthy === 0) return null
-  if (isHostDown(counts)) return <span class="tag long bad">{texts.down(counts.unhealthy)}</span>
+  if (counts.isDown) return <span class="tag long bad">{texts.down(counts.unhealthy)}</span>
   return <span class="tag long warn">{texts.unhealthy(counts.unhealthy)}</span>
 }
 

@@ -290,11 +290,11 @@ test('a list of hosts that the limit cuts keeps the hosts that are down', async 
   }
   const list = async (limit: number): Promise<unknown[]> => {
     const { hosts } = await fixture.json(`GET /cairn/v1/hosts?limit=${limit}`)
-    return asObjects(hosts).map(({ ip }) => ip)
+    return asObjects(hosts).map(({ ip, isDown }) => (isDown ? `${String(ip)} down` : ip))
   }
-  expect(await list(2)).toEqual(['10.0.0.3', '10.0.0.1'])
+  expect(await list(2)).toEqual(['10.0.0.3 down', '10.0.0.1'])
   // A complete list keeps its released order.
-  expect(await list(3)).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.3'])
+  expect(await list(3)).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.3 down'])
 })
 
 test.each([

@@ -24,7 +24,8 @@ let client: ChildProcess
 const updates: unknown[] = []
 
 beforeAll(async () => {
-  server = await TestServer.start({})
+  // The server restarts on this port, so the gRPC port that derives from it must be free too.
+  server = await TestServer.start({ flags: [`--http.port=${await freeHttpPort()}`] })
   const file = fileURLToPath(new URL('config-child.ts', import.meta.url))
   client = fork(file, [`127.0.0.1:${server.http}`, folder], {
     // By default all processes of this client on a host share one port, even across applications.

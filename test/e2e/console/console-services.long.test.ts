@@ -97,6 +97,8 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       expect(await auditPage(page, 'check-results')).toEqual([])
 
       await page.getByRole('link', { name: /^Instances/ }).click()
+      // Until the tab has changed, the row has the role of every recent check.
+      await button(page, `Details of ${first.host}:${first.port}`).waitFor()
       await row(first).getByText('primary', { exact: true }).waitFor()
       await first.kill()
       await page.getByText('Cairn does not promote replicas').waitFor()

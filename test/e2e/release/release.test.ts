@@ -20,7 +20,9 @@ let server: TestServer
 let backends: Backends
 
 beforeAll(async () => {
-  server = await TestServer.start({ flags: ['--health.checks=true'] })
+  // One test counts the checks of 1,000 services on one host. The default limit would skip some.
+  const flags = ['--health.checks=true', '--health.checks-per-host=3000']
+  server = await TestServer.start({ flags })
   backends = new Backends(await freeHttpPort())
 })
 

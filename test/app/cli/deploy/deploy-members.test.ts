@@ -35,10 +35,10 @@ test('a member is restarted only when the others have settled', async () => {
 })
 
 test.each([
-  ['0.9.0', 'UP', true],
-  ['0.9.0', 'DOWN', false],
-  ['0.10.0', 'UP', false],
+  ['0.10.0', 'UP', true],
+  ['0.10.0', 'DOWN', false],
   ['0.11.0', 'UP', false],
+  ['0.12.0', 'UP', false],
   ['1.0.0', 'UP', false],
   ['', '', false],
 ])(
@@ -47,7 +47,7 @@ test.each([
     const members = parseMembers(
       JSON.stringify([{ name: 'b', address: '10.0.0.2', server, version }]),
     )
-    const obstacle = expect.stringMatching(/^member b runs 0.9.0.* to 0.10.0 first/)
+    const obstacle = expect.stringMatching(/^member b runs 0.10.0.* to 0.11.0 first/)
     expect(upgradeObstacle(members, ['10.0.0.1'])).toEqual(blocks ? obstacle : undefined)
     expect(upgradeObstacle(members, ['10.0.0.2'])).toBeUndefined()
   },

@@ -60,6 +60,9 @@ function engine(...modules: readonly string[]): Layer {
   return engineBase('time', 'store', 'registry', ...modules)
 }
 
+const DRAINS = 'src/engine/drains/drains.ts'
+const HOST_RULES = 'src/engine/drains/host-rules.ts'
+
 const HTTP = 'src/adapters/http/'
 /**
  * Returns a layer that may import everything a protocol server may, plus the given HTTP modules.
@@ -187,7 +190,14 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/config/': engine('auth', 'namespaces'),
   'src/engine/push/': engine('auth', 'config'),
   'src/engine/health/': engine('auth'),
-  'src/engine/naming/': engine('auth', 'namespaces', 'push', 'health'),
+  // Registrations consult these two files. The rest of their folder builds on registrations.
+  [DRAINS]: engine(),
+  [HOST_RULES]: engine('auth'),
+  'src/engine/naming/': {
+    imports: [...engine('auth', 'namespaces', 'push', 'health').imports, DRAINS, HOST_RULES],
+  },
+  'src/engine/drains/': engine('auth', 'naming'),
+  'src/engine/definitions/': engine('auth', 'health', 'naming'),
   'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
   'src/engine/roles/': engine('auth', 'health', 'cluster'),
@@ -206,6 +216,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'push',
       'health',
       'naming',
+      'drains',
       'namespaces',
       'config',
       'cluster',

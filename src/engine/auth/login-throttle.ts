@@ -1,7 +1,7 @@
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import { LimitedError } from '../../kernel/errors.ts'
 import type { Millis } from '../../kernel/brand.ts'
-import { TokenBucket } from './token-bucket.ts'
+import { TokenBucket } from '../../kernel/token-bucket.ts'
 
 /**
  * Wrong passwords allowed in a burst for one account from one client. One more is allowed every 10

@@ -13,10 +13,10 @@ import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Records } from '../records/records.ts'
-import { runSliced } from '../records/run-sliced.ts'
+import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
-import { mapInSteps, mergeRows, type NameUseReader } from './name-use-reader.ts'
+import { mergeRows, type NameUseReader } from './name-use-reader.ts'
 
 export interface CallerList extends BlindSpots {
   readonly lastAskedAt: number | undefined

@@ -9,7 +9,7 @@ import { parseRecordJson, type JsonObject } from '../../kernel/json.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
-import { runSliced } from '../records/run-sliced.ts'
+import { runSliced } from '../time/run-sliced.ts'
 
 const TOPIC = 'name-usage'
 const TIMEOUT_MS = millis(2_000)

@@ -30,7 +30,7 @@ import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Records } from '../records/records.ts'
-import { runSliced } from '../records/run-sliced.ts'
+import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 import {
   ClusterLookups,
   type ClusterLookupsDeps,
@@ -182,16 +182,4 @@ export function mergeRows(rows: readonly NameRow[]): MergedRows {
   }
   const sorted = [...clients].toSorted((a, b) => b[1] - a[1])
   return { lastAskedAt: latest || undefined, missedAt, clients: sorted }
-}
-
-export function* mapInSteps<Item, Result>(
-  items: Iterable<Item>,
-  convert: (item: Item) => Result,
-): Generator<undefined, readonly Result[]> {
-  const results: Result[] = []
-  for (const item of items) {
-    results.push(convert(item))
-    yield undefined
-  }
-  return results
 }

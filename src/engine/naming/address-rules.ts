@@ -21,7 +21,7 @@ import type { Grant } from '../auth/authorizer.ts'
 import type { ExpiryClock } from '../ports.ts'
 import { authorOf, INTERNAL_WRITE, type MaybePromise } from '../store/store-client.ts'
 import type { NamingDeps } from './naming.ts'
-import type { RuleExpiry } from './rule-expiry.ts'
+import type { RuleExpiry } from '../store/rule-expiry.ts'
 
 interface Deps extends Pick<
   NamingDeps,

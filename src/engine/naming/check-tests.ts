@@ -11,7 +11,7 @@ import { DEFAULT_SETTINGS, type ServiceSettings } from '../../core/registry/stat
 import { invalid, LimitedError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import { TokenBucket } from '../auth/token-bucket.ts'
+import { TokenBucket } from '../../kernel/token-bucket.ts'
 import type { Naming } from './naming.ts'
 import type { EngineClock } from '../ports.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'

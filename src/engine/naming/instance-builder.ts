@@ -14,12 +14,12 @@ import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { Drains } from './drains.ts'
+import type { Drains } from '../drains/drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { EngineClock, ExpiryClock, Telemetry } from '../ports.ts'
 import { checkStepQuota, type NamingLimits } from './quota.ts'
 import { drainsOf, withoutDrains } from '../../core/registry/drain-marks.ts'
-import type { HostRules } from './host-rules.ts'
+import type { HostRules } from '../drains/host-rules.ts'
 
 /**
  * The instance fields supplied by a registration or full heartbeat. The server derives the rest.

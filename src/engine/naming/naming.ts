@@ -27,7 +27,7 @@ import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
-import type { Drains } from './drains.ts'
+import type { Drains } from '../drains/drains.ts'
 import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {

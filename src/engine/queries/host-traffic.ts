@@ -18,7 +18,7 @@ import type { EngineClock, ZonePublisher } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
-import { visitServices } from '../naming/visit-services.ts'
+import { visitServices } from '../registry/visit-services.ts'
 import { isHiddenFromClients } from '../../core/routing/routed-list.ts'
 
 const TOPIC = 'host-traffic'

@@ -10,7 +10,7 @@ import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { instanceStateOf, stateReasonOf } from '../name-status/instance-state.ts'
 import { createVisibilityFilter } from './visibility.ts'
-import { visitServices } from '../naming/visit-services.ts'
+import { visitServices } from '../registry/visit-services.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
 import { hasNacosRouting } from '../../core/routing/routed-list.ts'
@@ -26,7 +26,7 @@ import { instanceRecordKey, readInstanceKey } from '../../core/registry/storage-
 import { keptUntil } from '../../core/registry/kept-address.ts'
 import type { Impact } from '../../core/routing/impact.ts'
 import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
-import type { HostRules } from '../naming/host-rules.ts'
+import type { HostRules } from '../drains/host-rules.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** The number of service names in a host's summary. */

@@ -15,7 +15,7 @@ import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { countStates, type InstanceStateCounts } from './service-counts.ts'
-import { visitServices } from '../naming/visit-services.ts'
+import { visitServices } from '../registry/visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 
 /** The kind of problem that a service has. */

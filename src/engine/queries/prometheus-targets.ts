@@ -10,7 +10,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { instanceStateOf } from '../name-status/instance-state.ts'
-import { visitServices, type ServiceNameFilter } from '../naming/visit-services.ts'
+import { visitServices, type ServiceNameFilter } from '../registry/visit-services.ts'
 import { createVisibilityFilter } from './visibility.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 

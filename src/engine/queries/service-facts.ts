@@ -21,7 +21,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { RoleDriver } from '../roles/role-driver.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
-import { visitServices } from '../naming/visit-services.ts'
+import { visitServices } from '../registry/visit-services.ts'
 
 /** The number of hosts, and of databases, that are reported. */
 const LISTED_MAX = 20

@@ -4,7 +4,7 @@ import { isComplete, listServedSets, type RecordTree } from '../../core/dns/stor
 import type { RecordSet } from '../../core/dns/stored/storage-format.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
 import { zoneNotFound } from './record-store.ts'
-import { sortInSteps } from './run-sliced.ts'
+import { sortInSteps } from '../time/run-sliced.ts'
 
 /** Returns a stored zone as a zone file, or without `apex`, all stored records for an import. */
 export function* exportRecords(

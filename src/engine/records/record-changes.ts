@@ -27,7 +27,7 @@ import { describeSetChange, describeZoneChange, type DescribedChange } from './d
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
 import type { RecordWriter } from './record-writer.ts'
-import { runSliced } from './run-sliced.ts'
+import { runSliced } from '../time/run-sliced.ts'
 import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import { warnOfTransfers } from './transfer-warnings.ts'

@@ -24,7 +24,7 @@ import type { ReadRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { type RecordStore } from './record-store.ts'
-import { runSliced } from './run-sliced.ts'
+import { runSliced } from '../time/run-sliced.ts'
 import { exportRecords } from './export-records.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
 

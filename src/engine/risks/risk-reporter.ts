@@ -10,9 +10,9 @@ import type { NameView } from '../../core/risks/name-view.ts'
 import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import { mapInSteps, type NameUseReader } from '../callers/name-use-reader.ts'
+import type { NameUseReader } from '../callers/name-use-reader.ts'
 import type { EngineClock } from '../ports.ts'
-import { runSliced } from '../records/run-sliced.ts'
+import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 
 const LISTED_MAX = 1_000
 /** Naming the subscribers of a service takes a query of all members, so only so many get one. */

@@ -81,7 +81,7 @@ test('a lookup of an alias lists its client for the service', async () => {
   expect(stdout).toMatch(/^127\.0\.0\.1 .* called\.nacos /m)
 })
 
-// Exact cache timing is tested in `test/engine/naming/drain-caches.prop.test.ts`.
+// Exact cache timing is tested in `test/engine/drains/drain-caches.prop.test.ts`.
 test('a drained instance leaves DNS answers, stays registered, and can return', async () => {
   const path = '/cairn/v1/instance/drain?serviceName=orders&ip=127.0.0.1&port=80'
   const both = ['127.0.0.1', '127.0.0.2']

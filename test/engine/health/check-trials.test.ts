@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseDefinition } from '../../../src/core/definitions/parse-definition.ts'
-import type { TrialRound } from '../../../src/engine/naming/rollouts.ts'
+import type { TrialRound } from '../../../src/engine/definitions/rollouts.ts'
 import type { SimHost } from '../../sim/cluster/host.ts'
 import { SERVICE, type RoleSimulation } from '../../sim/roles/simulation.ts'
 import { toWrite } from '../grants.ts'

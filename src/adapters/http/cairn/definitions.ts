@@ -26,7 +26,7 @@ import type { NameLabel } from '../../../core/definitions/traffic-shift.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { risksToJson } from './risk-replies.ts'
-import type { Projection } from '../../../engine/naming/definitions.ts'
+import type { Projection } from '../../../engine/definitions/definitions.ts'
 import type { DefinitionChangeJson } from '../../../api/risks.ts'
 import { millis } from '../../../kernel/brand.ts'
 

@@ -11,7 +11,7 @@ import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { writesService } from '../auth-actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
-import type { HostDrainOutcome } from '../../../engine/naming/host-drains.ts'
+import type { HostDrainOutcome } from '../../../engine/drains/host-drains.ts'
 import { exactly } from './exact-fields.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */

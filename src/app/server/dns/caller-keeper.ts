@@ -13,7 +13,7 @@ import {
   type CallerMemory,
 } from '../../../core/dns/callers/caller-table.ts'
 import type { EngineClock, Telemetry, CallerSource } from '../../../engine/ports.ts'
-import { runSliced } from '../../../engine/records/run-sliced.ts'
+import { runSliced } from '../../../engine/time/run-sliced.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { errorMessage, ignore, systemErrorCode } from '../../../kernel/errors.ts'
 import type { Settings } from '../../settings/settings.ts'

@@ -18,7 +18,7 @@ import {
 } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
-import { InstanceTimers } from './instance-timers.ts'
+import { InstanceTimers } from '../registry/instance-timers.ts'
 import { withDrains, withoutDrains, requestsDrain } from '../../core/registry/drain-marks.ts'
 import { addDrain, removeDrain, type DrainRequest } from '../../core/registry/drain-reasons.ts'
 

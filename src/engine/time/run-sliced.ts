@@ -1,5 +1,5 @@
 import type { EngineClock } from '../ports.ts'
-import { yieldToEventLoop } from '../time/time-slicer.ts'
+import { yieldToEventLoop } from './time-slicer.ts'
 
 const SLICE_MS = 4
 /** Reading the clock costs more than many a step. */
@@ -39,4 +39,17 @@ export function* sortInSteps<Item>(
   }
   yield undefined
   return merged.concat(right.slice(taken))
+}
+
+/** A `map` for `runSliced`, which takes one step for each item. */
+export function* mapInSteps<Item, Result>(
+  items: Iterable<Item>,
+  convert: (item: Item) => Result,
+): Generator<undefined, readonly Result[]> {
+  const results: Result[] = []
+  for (const item of items) {
+    results.push(convert(item))
+    yield undefined
+  }
+  return results
 }

@@ -1,5 +1,5 @@
-import { evictOldest } from '../../kernel/evict-oldest.ts'
-import type { Millis } from '../../kernel/brand.ts'
+import { evictOldest } from './evict-oldest.ts'
+import type { Millis } from './brand.ts'
 
 interface Bucket {
   /** The number of tokens left at time `at`. */

@@ -11,10 +11,10 @@ import type { DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
-import { visitServices } from './visit-services.ts'
-import type { AddressRules } from './address-rules.ts'
+import { visitServices } from '../registry/visit-services.ts'
+import type { AddressRules } from '../naming/address-rules.ts'
 import type { HostRules } from './host-rules.ts'
-import type { Naming, NamingDeps } from './naming.ts'
+import type { Naming, NamingDeps } from '../naming/naming.ts'
 
 /** The number of instances that are written at once. */
 const BATCH = 64

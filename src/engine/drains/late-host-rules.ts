@@ -8,7 +8,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
 import { INTERNAL_WRITE } from '../store/store-client.ts'
 import type { HostRules } from './host-rules.ts'
-import type { NamingDeps } from './naming.ts'
+import type { NamingDeps } from '../naming/naming.ts'
 
 /** The registrations of this period share one read of the store. */
 const BATCH_MS = millis(1_000)

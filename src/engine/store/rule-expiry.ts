@@ -1,7 +1,7 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
-import type { MaybePromise } from '../store/store-client.ts'
+import type { MaybePromise } from './store-client.ts'
 
 const SWEEP_MS = millis(5_000)
 

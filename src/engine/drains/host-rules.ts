@@ -14,7 +14,7 @@ import type { Action, DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import { INTERNAL_WRITE, type MaybePromise, type StoreClient } from '../store/store-client.ts'
-import type { RuleExpiry } from './rule-expiry.ts'
+import type { RuleExpiry } from '../store/rule-expiry.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 
 /** Maximum characters of one rule, which is one record. */

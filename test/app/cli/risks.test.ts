@@ -26,7 +26,7 @@ test.each([
   ['one of two names', { ...UNKNOWN, risks: [DOWN] }, 'b.nacos', /add --accept a.nacos$/],
   ['a hidden risk', { risks: [DOWN], unlistedRisks: 1 }, 'a.nacos', /1 risk.*omit --safe$/],
   ['a hidden unknown use', { ...UNKNOWN, unobservedNames: 2 }, 'b.nacos', /1 name.*omit --safe$/],
-  ['a server without risks', {}, 'a.nacos', /0.10.0.*omit --safe$/],
+  ['a report without risks', {}, 'a.nacos', /read permission.*omit --safe$/],
 ])('the refusal for %s gives the way on', (_, report, accepted, expected) => {
   expect(findRefusal(report, new Set([accepted]))?.message ?? 'none').toMatch(expected)
 })

@@ -13,6 +13,10 @@ const REPORT: StatusReport = {
       message: 'A word. '.repeat(15),
       advice: 'Run',
       command: 'df',
+      area: 'cluster',
+      effect: '',
+      members: [],
+      subjects: [],
     },
   ],
   names: Array.from({ length: 500 }, (_, n) => ({

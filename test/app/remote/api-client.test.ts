@@ -9,7 +9,6 @@ import {
   fetchVisibleNamespaces,
   type Form,
 } from '../../../src/app/remote/api-client.ts'
-import { stalledRequestError } from '../../../src/engine/time/stall-detector.ts'
 
 /** Starts an HTTP server that is not Cairn and returns its URL. */
 async function serve(handler: RequestListener): Promise<string> {
@@ -54,14 +53,14 @@ test.each([
 })
 
 test.each([
-  ['as late is sent again', stalledRequestError().message, 1, 2, 'fulfilled'],
-  ['as late is sent at most three times', stalledRequestError().message, 9, 3, 'rejected'],
-  ['for another reason is sent once', 'the store is closed', 1, 1, 'rejected'],
-])('a write that is refused %s', async (_, message, refusals, sent, status) => {
+  ['as late is sent again', 'late', 1, 2, 'fulfilled'],
+  ['as late is sent at most three times', 'late', 9, 3, 'rejected'],
+  ['for another reason is sent once', 'limit', 1, 1, 'rejected'],
+])('a write that is refused %s', async (_, reason, refusals, sent, status) => {
   const bodies: Promise<string>[] = []
   const url = await serve((request, response) => {
     if (bodies.push(text(request)) > refusals) response.end('{"changes":[]}')
-    else response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
+    else response.writeHead(503, { 'cairn-reason': reason }).end('{"code":30000}')
   })
   const writing = callRoute(url, 'PUT /service/definition', { serviceName: 'db' })
   expect(await Promise.allSettled([writing])).toMatchObject([{ status }])

@@ -7,15 +7,12 @@ import { callRoute } from '../../../src/app/remote/api-client.ts'
 const FAILURES = {
   'a closed connection': (response) => response.destroy(),
   'the reason late': (response) => response.writeHead(503, { 'cairn-reason': 'late' }).end('no'),
-  'the words of 0.5.0': (response) =>
-    response.writeHead(503).end('nothing was changed, send it again'),
 } satisfies Record<string, (response: ServerResponse) => void>
 
 test.for([
   ['a closed connection', 'service/definition', 2],
   ['a closed connection', 'service/canary', 1],
   ['the reason late', 'service/canary', 2],
-  ['the words of 0.5.0', 'service/canary', 2],
 ] as const)('after %s, PUT %s is sent %i times in all', async ([failure, route, times]) => {
   let count = 0
   await using server = createServer((_, response) => {

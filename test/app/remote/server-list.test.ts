@@ -136,12 +136,13 @@ test('a write that was never sent goes to the next member, and the command stays
 })
 
 test.each([
-  ['for lack of a quorum', 'the cluster cannot accept changes now (etcd: no leader)'],
-  ['as late', 'the request was queued for too long: nothing was changed, send it again'],
-])('a write that a member refuses %s goes to the next member', async (_, message) => {
+  ['for lack of a quorum', 'write_refused'],
+  ['as late', 'late'],
+])('a write that a member refuses %s goes to the next member', async (_, reason) => {
   const a = await startMember()
   const b = await startMember()
-  a.respond = (response) => response.writeHead(503).end(JSON.stringify({ code: 30000, message }))
+  a.respond = (response) =>
+    response.writeHead(503, { 'cairn-reason': reason }).end('{"code":30000}')
   expect(await connect([a, b])('POST', 'users/keys')).toBe(b.url)
   expect(a.requests).toHaveLength(1)
 })

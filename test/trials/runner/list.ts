@@ -235,15 +235,6 @@ export const TRIALS: readonly Trial[] = [
     command: () => ['callers/run.ts'],
   },
   {
-    name: 'old-servers',
-    isOnHost: true,
-    reads: ['test/released/'],
-    command: ({ next, old }) => [
-      'old-servers.ts',
-      ...[next, old].map(({ installed }) => `${installed}/usr/lib/cairn/cairn`),
-    ],
-  },
-  {
     name: 'updates',
     isOnHost: true,
     needs: ['ansible-community', 'certbot', 'kea-dhcp-ddns', 'kea-dhcp4', 'micromamba', 'pebble'],

@@ -1,10 +1,6 @@
-import { once } from 'node:events'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { text as readBody } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fetchWithKey } from '../../../../src/app/remote/api-client.ts'
 import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
@@ -509,28 +505,6 @@ test("an extra name cannot be used to register or to change its service's policy
     error,
   )
   expect(await cairn('policy db-read.nacos')).toMatch(/^route +role=primary$/m)
-})
-
-test('an older server accepts a persistent registration and is too old for checks', async () => {
-  const forms: unknown[] = []
-  await using old = createServer((request, response) => {
-    const [path] = (request.url ?? '').split('?')
-    const isKnown = `${request.method} ${path}` === 'POST /nacos/v3/client/ns/instance'
-    void readBody(request).then((body) => {
-      if (isKnown) forms.push(Object.fromEntries(new URLSearchParams(body)))
-      response.writeHead(isKnown ? 200 : 404, { connection: 'close' })
-      return response.end(JSON.stringify(isKnown ? { code: 0, data: 'ok' } : { status: 404, path }))
-    })
-  })
-  await once(old.listen(0, '127.0.0.1'), 'listening')
-  url = `http://127.0.0.1:${(old.address() as AddressInfo).port}`
-  expect(await cairn('register web :80', { ...PERSISTENT, weight: '2' })).toBe(
-    'note: created the service web\nregistered 127.0.0.1:80\nDNS name: web.nacos\n',
-  )
-  const error = 'the server is too old'
-  await expect(cairn('register web :80', { ...PERSISTENT, check: 'tcp' })).rejects.toThrow(error)
-  await expect(cairn('checks web')).rejects.toThrow(error)
-  expect(forms).toMatchObject([{ serviceName: 'web', port: '80', weight: '2', ephemeral: 'false' }])
 })
 
 test.each([{}, { group: 'shop', namespace: 'prod' }] as Record<string, string>[])(

@@ -38,6 +38,6 @@ export interface DefinitionsImpactResponse extends RiskReport {
   readonly preparable: readonly number[]
   /** The number of those services' instances that have neither passed nor failed their check. */
   readonly undecidedInstances: number
-  /** Present with `trials=true`, from 0.11.0 on. Has an entry for each service that stays. */
+  /** Present with `wait=true`. Has an entry for each service that stays. */
   readonly rollouts?: readonly RolloutJson[] | undefined
 }

@@ -141,14 +141,11 @@ export function hasToPass({ duty, instance }: Candidate): boolean {
   return duty === 'pass' || (duty === 'pass_or_be_unhealthy' && instance.healthy)
 }
 
-/**
- * Returns true for an instance that the change adds, or that is staged and gets its weight. Servers
- * of 0.10.0 stage without a mark, so only their pending instances are recognized.
- */
+/** Returns true for an instance that the change adds, or that is staged and gets its weight. */
 function isNew({ key, weight }: Instance, before: RegistryService): boolean {
   const stored = before.instances.get(key)
   if (stored === undefined) return true
-  return weight > 0 && (isStaged(stored) || (stored.weight === 0 && stored.pending === true))
+  return weight > 0 && isStaged(stored)
 }
 
 /**

@@ -74,7 +74,7 @@ export interface Projection extends ServiceChange {
   readonly settled: RegistryService | undefined
   /** True if the command can stage the service's new instances. */
   readonly isPreparable: boolean
-  /** Present only if the command tries instances. */
+  /** Present only in a rollout. */
   readonly rollout?: Rollout | undefined
   readonly obstacle?: StagingObstacle | undefined
 }
@@ -84,7 +84,6 @@ interface Forecast {
   readonly plan: Plan
   /** A service that does not exist is empty here. */
   readonly before: RegistryService
-  readonly isNewService: boolean
   /** Each instance has its present health. Undefined if the plan deletes the service. */
   readonly after: RegistryService | undefined
   /** The labels of the extra names that the service takes over from other services. */
@@ -129,25 +128,22 @@ export class Definitions {
   }
 
   /**
-   * Returns a service as a request would leave it, at once and after the wait. The wait depends on
-   * the command:
+   * Returns a service as a request would leave it, at once and after the wait:
    *
    * - Without `request.step`, it is no rollout. An instance without a check settles at once, and
    *   the other pending ones later.
-   * - With `options`, the command tries instances. If the change can be staged, the pending
-   *   instances settle, and so do all that gain traffic.
-   * - Otherwise it is the rollout of 0.10.0. That command cannot try a changed check, and waits
-   *   only for pending instances.
+   * - In a rollout, the command tries instances. If the change can be staged, the pending instances
+   *   settle, and so do all that gain traffic.
    */
   project(
     caller: Grant<ListNamespaces>,
     ref: ServiceRef,
     given: DefinitionRequest,
-    options?: RolloutOptions,
+    options: RolloutOptions,
   ): Projection {
     const [grant, request] = toPreview(caller, ref, given)
     const forecast = this.#forecast(grant, request)
-    const { plan, before, isNewService, after: service, obstacle } = forecast
+    const { plan, before, after: service, obstacle } = forecast
     if (service === undefined)
       return { ref, after: undefined, settled: undefined, isPreparable: false }
     const { settings } = service
@@ -164,10 +160,8 @@ export class Definitions {
       return applyIntent(service, { edit })
     }
     const after = settle((one) => !isRollout && !healthCheckOf(one, settings))
-    const hasUntriedCheck = !options && !isNewService && changesChecks(before.settings, settings)
-    const isPreparable =
-      request.definition !== undefined && obstacle === undefined && !hasUntriedCheck
-    const rollout = isRollout && options ? toRollout(forecast, options) : undefined
+    const isPreparable = request.definition !== undefined && obstacle === undefined
+    const rollout = isRollout ? toRollout(forecast, options) : undefined
     if (isRollout && !isPreparable)
       return { ref, after, settled: after, isPreparable, rollout, obstacle }
     const gainers = rollout?.groups.flatMap((group) => group.gainers) ?? []
@@ -211,7 +205,7 @@ export class Definitions {
       fitsOneWrite: fitsOneWrite(plan),
       takesName: isNewService && takenNames.includes(ref.name),
     })
-    return { plan, before, isNewService, after, takenNames, obstacle }
+    return { plan, before, after, takenNames, obstacle }
   }
 
   /** Carries out a request and returns its initial plan. Writes only the differences. */

@@ -62,10 +62,7 @@ export function isPostponed({ outcome, error }: Finding): boolean {
   return outcome === 'untried' && (error === 'busy' || error === 'too_many_on_host')
 }
 
-/**
- * Gets fresh evidence for a rollout. Members of 0.10.0 know neither message of this class. They
- * give no opinion, and the health of the services that they check follows the schedule.
- */
+/** Gets fresh evidence for a rollout. */
 export class CheckTrials {
   readonly #deps: Deps
 

@@ -60,10 +60,10 @@ export class ServiceFactQueries {
       failedHosts,
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
       unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
-      rejectedMonitors: this.#findServers(databases, ({ denial }, isPrimary) => {
-        // The status of its name reports a primary that rejects the login. A server that has
-        // blocked this host counts too, because the alert rules of 0.10.0 know only this problem.
-        return denial === 'login' && !isPrimary
+      rejectedMonitors: this.#findServers(databases, ({ denial, error }, isPrimary) => {
+        // The status of its name reports a primary that rejects the login, and `blockedMonitors`
+        // reports a server that has blocked this host.
+        return denial === 'login' && !isPrimary && error !== HOST_BLOCKED
       }),
       blockedMonitors: this.#findServers(databases, ({ error }) => error === HOST_BLOCKED),
       blindMonitors: this.#findServers(databases, ({ lacksGrant }) => lacksGrant === true),

@@ -211,12 +211,6 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       failing: 'c',
       expected: 'awaits c',
     },
-    'include a dead one that 0.10.0 has staged': {
-      before: 'a, b weightless, c weightless pending',
-      after: 'b, c',
-      failing: 'c',
-      expected: 'awaits c',
-    },
     'replace one of two': {
       before: 'a, b, c staged pending',
       after: 'a, c',

@@ -272,7 +272,7 @@ test('a drained primary that Sentinel has left writable hands over the name by s
   expect(await rolesAfter(built, 2_100, [REFUSED, PRIMARY])).toEqual([undefined, 'primary'])
 })
 
-test('a server that has blocked the host is reported, and a replica also as rejecting', async () => {
+test('a server that has blocked the host is reported as that, and not as rejecting', async () => {
   const built = await build()
   const blocked: ProbeResult = { outcome: 'failed', error: 'mysql_1129', denial: 'login' }
   await addDatabase(built, DB, [1, 2, 3])
@@ -280,7 +280,7 @@ test('a server that has blocked the host is reported, and a replica also as reje
   await rolesAfter(built, 2_100, [blocked, blocked, { ...blocked, error: 'mysql_1045' }])
   expect(await built.member.serviceFacts.read()).toMatchObject({
     blockedMonitors: [{ addresses: [address(1), address(2)] }],
-    rejectedMonitors: [{ addresses: [address(2), address(3)] }],
+    rejectedMonitors: [{ addresses: [address(3)] }],
   })
 })
 

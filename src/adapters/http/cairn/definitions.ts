@@ -130,11 +130,10 @@ function impactEndpoint(deps: HttpDeps): AnyEndpoint {
       isPrune: booleanParam(params, 'prune', false),
       isForce: booleanParam(params, 'force', false),
       isRollout: booleanParam(params, 'wait', false),
-      hasTrials: booleanParam(params, 'trials', false),
       accepted: parseAccepted(params),
     }),
     access: listsNamespaces,
-    async handle({ list, isRollout, hasTrials, accepted, ...options }, grant) {
+    async handle({ list, isRollout, accepted, ...options }, grant) {
       const items = countJsonValues(list) > VALUES_MAX ? undefined : parseJson(list)
       if (!Array.isArray(items) || items.length > SERVICES_MAX)
         throw invalid(`definitions must be a JSON list of at most ${SERVICES_MAX} objects`)
@@ -154,7 +153,7 @@ function impactEndpoint(deps: HttpDeps): AnyEndpoint {
         const step = isRollout && definition ? 'switch' : undefined
         const request = { ...options, definition, step, limits: limits.metadata } as const
         const isAccepted = (label: NameLabel): boolean => accepted.has(nameOf(deps, ref, label))
-        const rollout = hasTrials ? { isAccepted, startingKeys: undefined } : undefined
+        const rollout = { isAccepted, startingKeys: undefined }
         changes.push(definitions.project(grant, ref, request, rollout))
         if (Math.abs(clock.wall() - resumedAt) < SLICE_MS) continue
         await new Promise<void>((resolve) => void clock.after(millis(0), resolve))
@@ -168,7 +167,7 @@ function impactEndpoint(deps: HttpDeps): AnyEndpoint {
         ...risksToJson(await changeRisks.ofServices(grant, changes, settled)),
         preparable: changes.flatMap(({ isPreparable }, i) => (isPreparable ? i : [])),
         undecidedInstances: undecided.length,
-        rollouts: hasTrials ? changes.flatMap(rolloutToJson) : undefined,
+        rollouts: isRollout ? changes.flatMap(rolloutToJson) : undefined,
       })
     },
   })

@@ -2,7 +2,7 @@ import type { AppliedChange } from './changes.ts'
 import { CHECK_OPTIONS } from './checkers/check-options.ts'
 import { checkTypeOf, optionsOf } from './checkers/check-types.ts'
 import { isSameChecker, type Checker } from './checkers/checker.ts'
-import { LEVELS, type FeatureLevel } from './features.ts'
+import type { FeatureLevel, Gated } from './features.ts'
 import { STORED_POLICY_KEYS } from './policy-keys.ts'
 import { DEFAULT_SETTINGS } from './state.ts'
 
@@ -27,19 +27,23 @@ export function newFeaturesOf(change: AppliedChange): readonly Feature[] {
     }
   }
   for (const [key, value] of after.metadata) {
-    const since = STORED_POLICY_KEYS.get(key)?.since
-    if (since === undefined || value === before.metadata.get(key)) continue
-    features.push({ description: `the metadata key ${key}`, level: LEVELS[since] })
+    const row = STORED_POLICY_KEYS.get(key)
+    if (row === undefined || value === before.metadata.get(key)) continue
+    features.push(...rowFeatures(row, `the metadata key ${key}`))
   }
-  return features.filter(({ level }) => level > LEVELS.V0_2)
+  return features
 }
 
 function checkFeatures(checker: Checker): readonly Feature[] {
-  const description = `this ${checker.type.toLowerCase()} check`
   const options = optionsOf(checker.type).flatMap((name) => {
-    const { field, since } = CHECK_OPTIONS[name]
-    const isSet = Reflect.get(checker, field) !== undefined
-    return isSet ? [{ description: `the check option ${name}`, level: LEVELS[since] }] : []
+    const row = CHECK_OPTIONS[name]
+    const isSet = Reflect.get(checker, row.field) !== undefined
+    return isSet ? rowFeatures(row, `the check option ${name}`) : []
   })
-  return [{ description, level: LEVELS[checkTypeOf(checker.type).since] }, ...options]
+  const description = `this ${checker.type.toLowerCase()} check`
+  return [...rowFeatures(checkTypeOf(checker.type), description), ...options]
+}
+
+function rowFeatures({ since }: Gated, description: string): readonly Feature[] {
+  return since === undefined ? [] : [{ description, level: since }]
 }

@@ -1,7 +1,7 @@
 import { parseDuration } from '../../kernel/duration.ts'
 import type { JsonObject } from '../../kernel/json.ts'
 import { parseSeconds } from '../../kernel/seconds.ts'
-import type { Release } from './features.ts'
+import type { Gated } from './features.ts'
 import type { Metadata } from './instance.ts'
 
 /**
@@ -28,9 +28,8 @@ interface ValueType<Value> {
 }
 
 /** A setting of a service that is stored under one key of its metadata. */
-export interface PolicyKey<Value = unknown> extends ValueType<Value> {
+export interface PolicyKey<Value = unknown> extends ValueType<Value>, Gated {
   readonly key: string
-  readonly since: Release
   readonly description: string
 }
 
@@ -100,15 +99,15 @@ type PolicyKeys = {
 
 /** The policy keys, by their names in service files and in `cairn service set`. */
 export const POLICY_KEYS: PolicyKeys = {
-  ttl: row('dns.ttl', TTL, 'V0_2', 'TTL of the DNS records'),
-  answers: row('dns.answers', COUNT, 'V0_2', 'maximum number of instances in an answer'),
-  locality: row('dns.locality', LOCALITY, 'V0_2', 'preference for instances near the client'),
-  fail_open: row('dns.fail_open', BOOLEAN, 'V0_3', 'return unhealthy instances if none is healthy'),
-  cname: row('dns.cname', BOOLEAN, 'V0_3', 'allow a CNAME even if the service has addresses'),
-  ipv6: row('dns.ipv6', BOOLEAN, 'V0_3', "add the instances' IPv6 metadata to AAAA answers"),
-  route: row('dns.route', ROUTE, 'V0_3', 'instances to return, in order of preference'),
-  split: row('dns.split', SPLIT, 'V0_3', 'fixed percentages of the answers'),
-  nacos_routing: row('dns.nacos_routing', BOOLEAN, 'V0_8', 'make Nacos clients follow the routing'),
+  ttl: row('dns.ttl', TTL, 'TTL of the DNS records'),
+  answers: row('dns.answers', COUNT, 'maximum number of instances in an answer'),
+  locality: row('dns.locality', LOCALITY, 'preference for instances near the client'),
+  fail_open: row('dns.fail_open', BOOLEAN, 'return unhealthy instances if none is healthy'),
+  cname: row('dns.cname', BOOLEAN, 'allow a CNAME even if the service has addresses'),
+  ipv6: row('dns.ipv6', BOOLEAN, "add the instances' IPv6 metadata to AAAA answers"),
+  route: row('dns.route', ROUTE, 'instances to return, in order of preference'),
+  split: row('dns.split', SPLIT, 'fixed percentages of the answers'),
+  nacos_routing: row('dns.nacos_routing', BOOLEAN, 'make Nacos clients follow the routing'),
 }
 
 /** The policy keys with their names, by metadata key. */
@@ -121,6 +120,6 @@ export function readPolicy<Value>(metadata: Metadata, policy: PolicyKey<Value>):
   return text === undefined ? undefined : policy.parse?.(text)
 }
 
-function row<V>(key: string, type: ValueType<V>, since: Release, meaning: string): PolicyKey<V> {
-  return { ...type, key, since, description: meaning }
+function row<V>(key: string, type: ValueType<V>, description: string): PolicyKey<V> {
+  return { ...type, key, description }
 }

@@ -2,18 +2,18 @@ import type { Metadata } from '../registry/instance.ts'
 import { BOOLEAN, STORED_POLICY_KEYS, type PolicyKey } from '../registry/policy-keys.ts'
 import { NAME_PREFIX, routingOf, STANDBY_KEY, type MetadataError } from '../registry/routing.ts'
 
-type Rule = Pick<PolicyKey, 'parse' | 'expected' | 'since'>
+type Rule = Pick<PolicyKey, 'parse' | 'expected'>
 
 const INSTANCE_RULES = new Map<string, Rule>([
-  [STANDBY_KEY, { ...BOOLEAN, since: 'V0_3' }],
-  ['dns.drain', oldRule(/^(?:true|false)$/i, 'true or false')],
-  ['dns.srv', oldRule(/^.{0,62}$/s, 'up to 62 characters')],
+  [STANDBY_KEY, BOOLEAN],
+  ['dns.drain', patternRule(/^(?:true|false)$/i, 'true or false')],
+  ['dns.srv', patternRule(/^.{0,62}$/s, 'up to 62 characters')],
 ])
 
 const RULES = { service: STORED_POLICY_KEYS, instance: INSTANCE_RULES }
 
-function oldRule(pattern: RegExp, expected: string): Rule {
-  return { parse: (text) => pattern.exec(text)?.[0], expected, since: 'V0_2' }
+function patternRule(pattern: RegExp, expected: string): Rule {
+  return { parse: (text) => pattern.exec(text)?.[0], expected }
 }
 
 const UNKNOWN_KEY = 'unknown key'
@@ -48,8 +48,7 @@ export function findRejectedMetadata(
 ): MetadataError | undefined {
   const existing = new Set(findMetadataErrors(before, owner).map(({ key }) => key))
   return findMetadataErrors(after, owner).find(({ key, message }) => {
-    // The API has always accepted invalid values of the oldest keys, and therefore still does.
-    if (message === UNKNOWN_KEY || RULES[owner].get(key)?.since === 'V0_2') return false
+    if (message === UNKNOWN_KEY) return false
     return !existing.has(key) || before.get(key) !== after.get(key)
   })
 }

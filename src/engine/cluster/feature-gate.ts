@@ -68,6 +68,8 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
 
   /** Throws `conflict`, naming the operation and the member, if a member may be below the level. */
   checkOperation(operation: string, level: FeatureLevel): void {
+    // No member runs anything older than the previous release, or can return with it.
+    if (level <= PREVIOUS_LEVEL) return
     const { others } = this.#deps.features
     const obstacles = others.flatMap((name) => this.#obstacle(name, level) ?? [])
     if (obstacles.length === 0) return
@@ -76,8 +78,6 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
 
   #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
     const { features } = this.#deps
-    // A member that is down can return only with the previous release or a later one.
-    if (needed <= PREVIOUS_LEVEL && !features.isConnected(name)) return undefined
     const stored = features.isConnected(name) ? undefined : this.#stored.get(this.prefix + name)
     const levels = [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
     if (levels.length === 0) {

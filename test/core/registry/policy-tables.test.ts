@@ -6,7 +6,7 @@ import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { CHECK_OPTIONS } from '../../../src/core/registry/checkers/check-options.ts'
 import { TYPES_BY_NAME } from '../../../src/core/registry/checkers/check-types.ts'
 import { loadChecker, storedChecker } from '../../../src/core/registry/checkers/stored-checker.ts'
-import { LEVELS, type Release } from '../../../src/core/registry/features.ts'
+import { FEATURE_LEVEL, PREVIOUS_LEVEL, type Gated } from '../../../src/core/registry/features.ts'
 import { parseBridgeName } from '../../../src/core/registry/ids.ts'
 import { newFeaturesOf } from '../../../src/core/registry/new-features.ts'
 import { POLICY_KEYS } from '../../../src/core/registry/policy-keys.ts'
@@ -31,19 +31,20 @@ function levelOf(settings: Partial<ServiceSettings>): number {
   return Math.max(0, ...newFeaturesOf(change).map(({ level }) => level))
 }
 
-// When a version is released, add its rows here. A new row must not claim a released level.
-test.each<[Release, string, string, string]>([
-  ['V0_2', 'none tcp http mysql', 'path headers user password query', 'ttl answers locality'],
+// When a version is released, add its rows here, and remove their `since`.
+test.each<[string, readonly (readonly [string, Gated])[], string]>([
+  ['check types', TYPES, 'none tcp http https grpc mysql postgres redis patroni'],
   [
-    'V0_3',
-    'https grpc postgres redis',
-    'interval timeout rise fall port status service tls server_name ca verify database',
-    'fail_open cname ipv6 route split',
+    'check options',
+    Object.entries(CHECK_OPTIONS),
+    'interval timeout rise fall port path headers status service authority tls server_name ca ' +
+      'verify user password database query max_lag',
   ],
-])('the rows of %s are those that it released', (release, ...expected) => {
-  const namesOf = (rows: readonly (readonly [string, { readonly since: Release }])[]): string =>
-    rows.flatMap(([name, { since }]) => (since === release ? [name] : [])).join(' ')
-  expect([TYPES, Object.entries(CHECK_OPTIONS), POLICY].map(namesOf)).toEqual(expected)
+  ['policy keys', POLICY, 'ttl answers locality fail_open cname ipv6 route split nacos_routing'],
+])('the %s that the previous release lacks need a new level', (_, rows, released) => {
+  const isGated = ({ since }: Gated): boolean => since === FEATURE_LEVEL && since > PREVIOUS_LEVEL
+  const ungated = rows.filter(([, row]) => !isGated(row))
+  expect(ungated.map(([name]) => name).join(' ')).toBe(released)
 })
 
 test.each(POLICY)('the policy key %s is stored, validated and gated by its row', (name, row) => {
@@ -51,7 +52,7 @@ test.each(POLICY)('the policy key %s is stored, validated and gated by its row',
   const metadata = new Map([[row.key, row.example]])
   expect(findMetadataErrors(metadata, 'service')).toEqual([])
   expect(findMetadataErrors(new Map([[row.key, '=']]), 'service')).toHaveLength(1)
-  expect(levelOf({ metadata })).toBe(LEVELS[row.since])
+  expect(levelOf({ metadata })).toBe(row.since ?? 0)
 })
 
 test('every policy key takes effect somewhere', () => {
@@ -72,7 +73,7 @@ test.each(TYPES)('a %s check is stored readably for every release, and gated', (
   const stored = asObject(JSON.parse(JSON.stringify(storedChecker(checker))))
   expect(['NONE', 'TCP', 'HTTP', 'MYSQL']).toContain(stored['type'])
   expect(loadChecker(stored)).toEqual(checker)
-  expect(levelOf({ check: checker })).toBe(LEVELS[row.since])
+  expect(levelOf({ check: checker })).toBe(row.since ?? 0)
 })
 
 test.each(TYPES.filter(([type, { options }]) => type !== 'mysql' && options.includes('password')))(

@@ -1,13 +1,11 @@
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import {
-  FEATURE_LEVEL,
-  LEVELS,
-  PREVIOUS_LEVEL,
-  type FeatureLevel,
-} from '../../../src/core/registry/features.ts'
+import { CHECK_OPTIONS } from '../../../src/core/registry/checkers/check-options.ts'
+import { checkTypeOf } from '../../../src/core/registry/checkers/check-types.ts'
+import { PREVIOUS_LEVEL, type Gated } from '../../../src/core/registry/features.ts'
 import { DEFAULT_CLUSTER } from '../../../src/core/registry/ids.ts'
+import { STORED_POLICY_KEYS } from '../../../src/core/registry/policy-keys.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
@@ -16,10 +14,10 @@ import { MemoryStore } from '../memory-store.ts'
 const DB = toWrite(ref('db'))
 const OLDER = 'member b runs an older version'
 
-/** The state of the only other member. */
 /** The level of a feature that the previous release lacks. */
-const NEXT_LEVEL = (PREVIOUS_LEVEL + 1) as FeatureLevel
+const NEXT_LEVEL = PREVIOUS_LEVEL + 1
 
+/** The state of the only other member. */
 interface Peer {
   level: number | undefined
   isUp: boolean
@@ -52,39 +50,32 @@ async function setCheck({ member }: EngineFixture, check: object, isOwn = true):
   })
 }
 
-test('settings that an older member ignores are rejected', async () => {
-  const built = await start({ level: 0, isUp: true })
-  for (const key of ['route', 'split', 'fail_open', 'cname', 'ipv6']) {
-    await expect(setMetadata(built, { [`dns.${key}`]: 'true' })).rejects.toThrow(OLDER)
-  }
-  await expect(setCheck(built, { type: 'redis' })).rejects.toThrow(OLDER)
-  await expect(setCheck(built, { type: 'tcp', rise: 1 })).rejects.toThrow(OLDER)
-  await expect(setCheck(built, { type: 'http', status: '2xx' })).rejects.toThrow(OLDER)
-  expect(await setCheck(built, { type: 'http', port: 81 })).toMatchObject({ isChanged: true })
-})
+/** Treats a row as one that the previous release lacks, until the test ends. */
+function makeNew(row: Gated | undefined): void {
+  Object.assign(row ?? {}, { since: NEXT_LEVEL })
+  onTestFinished(() => void Reflect.deleteProperty(row ?? {}, 'since'))
+}
 
-test('a member of 0.3.0 blocks only the features of later releases', async () => {
-  const built = await start({ level: LEVELS.V0_3, isUp: true })
-  expect(await setMetadata(built, { 'dns.route': 'a=b' })).toBe('updated')
-  expect(await setCheck(built, { type: 'redis' }, false)).toMatchObject({ isChanged: true })
-  for (const check of [
-    { type: 'patroni' },
-    { type: 'mysql', max_lag: '5s' },
-    { type: 'grpc', authority: 'a.test' },
-  ]) {
+test('a member of the previous release blocks only the settings that it lacks', async () => {
+  const built = await start({ level: PREVIOUS_LEVEL, isUp: true })
+  makeNew(STORED_POLICY_KEYS.get('dns.cname'))
+  makeNew(checkTypeOf('PATRONI'))
+  makeNew(CHECK_OPTIONS.max_lag)
+  await expect(setMetadata(built, { 'dns.cname': 'true' })).rejects.toThrow(OLDER)
+  for (const check of [{ type: 'patroni' }, { type: 'mysql', max_lag: '5s' }]) {
     await expect(setCheck(built, check)).rejects.toThrow(OLDER)
     await expect(setCheck(built, check, false)).rejects.toThrow(OLDER)
   }
-  const gate = built.member.featureGate
-  expect(() => gate?.checkOperation('do this', LEVELS.V0_3)).not.toThrow()
-  expect(() => gate?.checkOperation('do this', LEVELS.V0_4)).toThrow(OLDER)
+  expect(await setMetadata(built, { 'dns.route': 'a=b' })).toBe('updated')
+  expect(await setCheck(built, { type: 'mysql' })).toMatchObject({ isChanged: true })
 })
 
 test('existing settings can be kept and removed while a member is older', async () => {
-  const peer: Peer = { level: FEATURE_LEVEL, isUp: true }
+  makeNew(STORED_POLICY_KEYS.get('dns.route'))
+  const peer: Peer = { level: NEXT_LEVEL, isUp: true }
   const built = await start(peer)
   await setMetadata(built, { 'dns.route': 'a=b' })
-  peer.level = 0
+  peer.level = PREVIOUS_LEVEL
   expect(await setMetadata(built, { 'dns.route': 'a=b', 'dns.ttl': '5s' })).toBe('updated')
   await expect(setMetadata(built, { 'dns.route': 'a=c' })).rejects.toThrow(OLDER)
   expect(await setMetadata(built, {})).toBe('updated')
@@ -92,9 +83,9 @@ test('existing settings can be kept and removed while a member is older', async 
 
 test.each([
   [[], 'member b is unreachable and may run an older version'],
-  [[0], OLDER],
+  [[PREVIOUS_LEVEL], OLDER],
   [[NEXT_LEVEL, PREVIOUS_LEVEL], OLDER],
-  [[0, NEXT_LEVEL], undefined],
+  [[PREVIOUS_LEVEL, NEXT_LEVEL], undefined],
 ])('after a restart, a member that is down is judged by the last of %j', async (levels, text) => {
   const peer: Peer = { level: undefined, isUp: true }
   const first = await start(peer)
@@ -110,5 +101,5 @@ test.each([
   if (text === undefined) expect(check).not.toThrow()
   else expect(check).toThrow(text)
   // No older release than the previous one can return.
-  expect(await setMetadata(second, { 'dns.fail_open': 'true' })).toBe('updated')
+  expect(() => second.member.featureGate?.checkOperation('do this', PREVIOUS_LEVEL)).not.toThrow()
 })

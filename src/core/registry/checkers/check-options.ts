@@ -1,7 +1,7 @@
 import { parseDuration } from '../../../kernel/duration.ts'
 import { asString, isObject, readPairs, type JsonObject } from '../../../kernel/json.ts'
 import { parseBoolean } from '../../../kernel/keywords.ts'
-import type { Release } from '../features.ts'
+import type { Gated } from '../features.ts'
 import { parseCertificates } from './certificates.ts'
 import type { OptionName } from './check-types.ts'
 import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
@@ -22,9 +22,8 @@ interface OptionType {
   readonly load?: (stored: unknown) => unknown
 }
 
-interface CheckOption extends OptionType {
+interface CheckOption extends OptionType, Gated {
   readonly field: CheckerField
-  readonly since: Release
   readonly description: string
 }
 
@@ -79,43 +78,33 @@ const QUERY = { ...text('an SQL query', /\S/, 4_096), load: asString }
 
 /** The options of health checks, by their names in the API, in files and on the command line. */
 export const CHECK_OPTIONS: Readonly<Record<OptionName, CheckOption>> = {
-  interval: row('intervalMs', duration(1_000, 3_600_000), 'V0_3', 'time between two checks'),
-  timeout: row('timeoutMs', duration(100, 30_000), 'V0_3', 'time limit of one check'),
-  rise: row(
-    'rise',
-    integer(STREAK_MAX),
-    'V0_3',
-    'consecutive successes that make an instance healthy',
-  ),
-  fall: row(
-    'fall',
-    integer(STREAK_MAX),
-    'V0_3',
-    'consecutive failures that make an instance unhealthy',
-  ),
-  port: row('port', integer(65_535), 'V0_3', 'the port to check'),
-  path: row('path', PATH, 'V0_2', 'the request path and query string'),
-  headers: row('headers', HEADERS, 'V0_2', 'request headers'),
-  status: row('statuses', STATUSES, 'V0_3', 'the statuses of a healthy instance'),
-  service: row('service', line(256), 'V0_3', 'the service name in the gRPC health request'),
-  authority: row('authority', HOST_PORT, 'V0_4', 'the virtual host of the gRPC health request'),
-  tls: row('tls', FLAG, 'V0_3', 'whether to require TLS'),
-  server_name: row('serverName', HOST, 'V0_3', 'the name to send for SNI and to verify'),
-  ca: row('ca', CA, 'V0_3', 'the certificates to trust'),
-  verify: row('verify', FLAG, 'V0_3', 'whether to verify the certificate'),
-  user: row('user', line(256), 'V0_2', 'the user to log in as'),
-  password: row('password', line(1_024), 'V0_2', 'the password of the user'),
-  database: row('database', line(256), 'V0_3', 'the database to log in to'),
-  query: row('command', QUERY, 'V0_2', 'the SQL query'),
-  max_lag: row('maxLagMs', duration(1_000, MAX_LAG_MAX_MS), 'V0_4', 'the lag limit of a replica'),
+  interval: row('intervalMs', duration(1_000, 3_600_000), 'time between two checks'),
+  timeout: row('timeoutMs', duration(100, 30_000), 'time limit of one check'),
+  rise: row('rise', integer(STREAK_MAX), 'consecutive successes that make an instance healthy'),
+  fall: row('fall', integer(STREAK_MAX), 'consecutive failures that make an instance unhealthy'),
+  port: row('port', integer(65_535), 'the port to check'),
+  path: row('path', PATH, 'the request path and query string'),
+  headers: row('headers', HEADERS, 'request headers'),
+  status: row('statuses', STATUSES, 'the statuses of a healthy instance'),
+  service: row('service', line(256), 'the service name in the gRPC health request'),
+  authority: row('authority', HOST_PORT, 'the virtual host of the gRPC health request'),
+  tls: row('tls', FLAG, 'whether to require TLS'),
+  server_name: row('serverName', HOST, 'the name to send for SNI and to verify'),
+  ca: row('ca', CA, 'the certificates to trust'),
+  verify: row('verify', FLAG, 'whether to verify the certificate'),
+  user: row('user', line(256), 'the user to log in as'),
+  password: row('password', line(1_024), 'the password of the user'),
+  database: row('database', line(256), 'the database to log in to'),
+  query: row('command', QUERY, 'the SQL query'),
+  max_lag: row('maxLagMs', duration(1_000, MAX_LAG_MAX_MS), 'the lag limit of a replica'),
 }
 
 export function isOptionName(name: string): name is OptionName {
   return Object.hasOwn(CHECK_OPTIONS, name)
 }
 
-function row(field: CheckerField, type: OptionType, since: Release, meaning: string): CheckOption {
-  return { ...type, field, since, description: meaning }
+function row(field: CheckerField, type: OptionType, description: string): CheckOption {
+  return { ...type, field, description }
 }
 
 /**

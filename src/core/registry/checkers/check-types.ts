@@ -1,4 +1,4 @@
-import type { Release } from '../features.ts'
+import type { Gated } from '../features.ts'
 
 /**
  * The types of health checks, by stored name. Users write the name in any case. The order of the
@@ -9,60 +9,51 @@ export const CHECK_TYPES = {
     label: 'None',
     healthyIf: 'You marked it healthy with `PUT /nacos/v1/ns/health/instance`.',
     options: [],
-    since: 'V0_2',
   },
   TCP: {
     label: 'TCP',
     healthyIf: 'It accepts a connection.',
     options: [],
-    since: 'V0_2',
     timeoutMs: 500,
   },
   HTTP: {
     label: 'HTTP',
     healthyIf: 'A GET request returns an expected status. Cairn does not follow redirects.',
     options: ['path', 'headers', 'status'],
-    since: 'V0_2',
     timeoutMs: 500,
   },
   HTTPS: {
     label: 'HTTPS',
     healthyIf: 'The same request succeeds over TLS.',
     options: ['path', 'headers', 'status', 'server_name', 'ca', 'verify'],
-    since: 'V0_3',
   },
   GRPC: {
     label: 'gRPC',
     healthyIf: '`grpc.health.v1` returns SERVING.',
     options: ['service', 'authority', 'tls', 'server_name', 'ca', 'verify'],
-    since: 'V0_3',
   },
   MYSQL: {
     label: 'MySQL / MariaDB',
     healthyIf: 'The query succeeds.',
     options: ['user', 'password', 'query', 'max_lag'],
-    since: 'V0_2',
     readsRole: true,
   },
   POSTGRES: {
     label: 'PostgreSQL',
     healthyIf: 'The server accepts connections.',
     options: ['user', 'password', 'database', 'max_lag', 'tls', 'server_name', 'ca', 'verify'],
-    since: 'V0_3',
     readsRole: true,
   },
   REDIS: {
     label: 'Redis',
     healthyIf: 'The server responds and, if it is a replica, is connected to its primary.',
     options: ['user', 'password', 'max_lag', 'tls', 'server_name', 'ca', 'verify'],
-    since: 'V0_3',
     readsRole: true,
   },
   PATRONI: {
     label: 'Patroni',
     healthyIf: 'Patroni reports a running replica, or a primary with the leader lock.',
     options: ['max_lag', 'tls', 'server_name', 'ca', 'verify'],
-    since: 'V0_4',
     readsRole: true,
     port: 8008,
   },
@@ -77,12 +68,11 @@ export type OptionName<Type extends CheckerType = CheckerType> =
   | (typeof COMMON_OPTIONS)[number]
   | (typeof CHECK_TYPES)[Type]['options'][number]
 
-interface CheckType {
+interface CheckType extends Gated {
   readonly label: string
   readonly healthyIf: string
   /** The options besides the common ones. */
   readonly options: readonly OptionName[]
-  readonly since: Release
   /** The default timeout, if the check needs no handshake or login. */
   readonly timeoutMs?: number
   /** The default port, if it is not the instance's. */

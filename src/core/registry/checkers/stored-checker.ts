@@ -1,16 +1,19 @@
 import { invalid } from '../../../kernel/errors.ts'
 import { isObject, requireNumber, type JsonObject } from '../../../kernel/json.ts'
 import { CHECK_OPTIONS } from './check-options.ts'
-import { checkTypeOf, isCheckerType, optionsOf } from './check-types.ts'
+import { isCheckerType, optionsOf, type CheckerType } from './check-types.ts'
 import type { Checker } from './checker.ts'
 
-// Storage format of a health check. Release 8c63b976 skips a service's whole record if a cluster
-// has a type other than TCP, HTTP, MYSQL or NONE, but it preserves unknown fields. A check that it
-// cannot run is therefore stored as `{ type: 'TCP', extended: checker }`.
+// Storage format of a health check. A member skips a service's whole record if it does not know the
+// type of a check, but it preserves unknown fields. So only Nacos' own checks are stored as they
+// are. Any other is stored as `{ type: 'TCP', extended: checker }`, and a member that does not know
+// its type runs a TCP check.
+
+const NACOS_TYPES: ReadonlySet<CheckerType> = new Set(['NONE', 'TCP', 'HTTP', 'MYSQL'])
 
 export function storedChecker(checker: Checker): object {
   const hasStatuses = checker.type === 'HTTP' && checker.statuses !== undefined
-  const isExtended = hasStatuses || checkTypeOf(checker.type).since !== 'V0_2'
+  const isExtended = hasStatuses || !NACOS_TYPES.has(checker.type)
   return isExtended ? { type: 'TCP', extended: checker } : checker
 }
 

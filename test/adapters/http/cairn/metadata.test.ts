@@ -51,7 +51,9 @@ test.each([
   [{ 'dns.fail_open': 'no' }, {}],
   [{ 'dns.cname': 'yes' }, {}],
   [{ 'dns.ipv6': '1' }, {}],
+  [{ 'dns.ttl': 'long' }, {}],
   [{ 'dns.standby': 'yes' }, { instance: INSTANCE }],
+  [{ 'dns.drain': 'yes' }, { instance: INSTANCE }],
 ])('the invalid metadata %j is rejected', async (to, more) => {
   await using fixture = await withOrders('persistent')
   const from = 'instance' in more ? { version: '1', zone: 'a' } : {}
@@ -65,8 +67,8 @@ test('invalid metadata from the Nacos API is reported, and does not block other 
   await fixture.text(
     'PUT /nacos/v1/ns/service?serviceName=orders&protectThreshold=0&metadata=dns.route=v2',
   )
-  const to = { ...from, 'dns.ttl': 'long', 'dns.rout': '*' }
+  const to = { ...from, 'dns.rout': '*' }
   expect(await fixture.json(METADATA, bodyOf(from, to))).toMatchObject({
-    invalidMetadata: [{ key: 'dns.route' }, { key: 'dns.ttl' }, { key: 'dns.rout' }],
+    invalidMetadata: [{ key: 'dns.route' }, { key: 'dns.rout' }],
   })
 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { findBreaks } from './compare-listings.ts'
+import { findBreaks, findStaleChanges } from './compare-listings.ts'
 
 const transcriptOf = (output: string): string => `$ cairn x\n${output}\n`
 
@@ -28,10 +28,21 @@ test.each([
   expect(findBreaks(transcriptOf(released), transcriptOf(current))).toHaveLength(1)
 })
 
-test('a correction requires its new text, and allows no other change', () => {
-  const correction = { wrongResult: 'miscounted', command: 'cairn x', before: '1', after: '2' }
+test('a listed change requires its new text, and allows no other change', () => {
+  const change = { command: 'cairn x', before: '1', after: '2' }
   const counts = ['a 2', 'a 1', 'b 2'].map(
-    (current) => findBreaks(transcriptOf('a 1'), transcriptOf(current), [correction]).length,
+    (current) => findBreaks(transcriptOf('a 1'), transcriptOf(current), [change]).length,
   )
   expect(counts).toEqual([0, 1, 1])
+})
+
+test('a listed change is stale if the transcripts agree without it', () => {
+  const needed = { command: 'cairn x', before: '1', after: '2' }
+  const stale = [
+    { command: 'cairn y', before: '1', after: '2' },
+    { command: 'cairn x', before: 'absent', after: '' },
+    { command: 'cairn x', before: 'b\n', after: '' },
+  ]
+  const found = findStaleChanges(transcriptOf('a 1\nb'), transcriptOf('a 2\nb'), [needed, ...stale])
+  expect(found).toEqual(stale)
 })

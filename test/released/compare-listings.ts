@@ -1,10 +1,8 @@
 /** Finds the differences between two transcripts that could break a script. */
 import { isObject } from '../../src/kernel/json.ts'
 
-/** Allows one difference from a release's transcript. */
-export interface Correction {
-  /** Why the released output was wrong. */
-  readonly wrongResult: string
+/** One deliberate difference from a release's transcript. */
+export interface OutputChange {
   /** The command line, without its prompt. */
   readonly command: string
   /** A part of the released output, which may include `[exit N]`. */
@@ -25,16 +23,28 @@ const EXIT = /^\[exit \w+\]\n/m
 export function findBreaks(
   releasedTranscript: string,
   currentTranscript: string,
-  corrections: readonly Correction[] = [],
+  changes: readonly OutputChange[] = [],
 ): readonly Difference[] {
   const results = splitCommands(currentTranscript)
   return splitCommands(releasedTranscript).flatMap(({ command, output }, i) => {
-    const released = corrections
-      .filter((correction) => correction.command === command)
+    const released = changes
+      .filter((change) => change.command === command)
       .reduce((text, { before, after }) => text.replace(before, () => after), output)
     const current = results[i]?.output ?? ''
     return keepsResult(released, current) ? [] : [{ command, released, current }]
   })
+}
+
+/** Returns the changes without which the transcripts would have no more breaks. */
+export function findStaleChanges(
+  releasedTranscript: string,
+  currentTranscript: string,
+  changes: readonly OutputChange[],
+): readonly OutputChange[] {
+  const countBreaks = (allowed: readonly OutputChange[]): number =>
+    findBreaks(releasedTranscript, currentTranscript, allowed).length
+  const withAll = countBreaks(changes)
+  return changes.filter((_, i) => countBreaks(changes.toSpliced(i, 1)) === withAll)
 }
 
 /** Parses the output of `-o json`. Returns undefined for any other output. */

@@ -1,52 +1,39 @@
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { readCommand } from '../../src/app/cli/parse-command.ts'
 import { HttpFixture } from '../adapters/http/fixture.ts'
-import { sampleOf, IS_LONG } from '../support/long.ts'
+import { IS_LONG } from '../support/long.ts'
+import { listBroken } from './breaks.ts'
 import { play, type Outcome, type Scenario, type Step } from './play-inputs.ts'
-import { listVersionsWith } from './releases.ts'
+import { readInterfaceLines } from './releases.ts'
 
-/**
- * Returns true for the only refusal that is allowed: two services would have one name. The proof
- * that the file never worked is the release's own report that one of them did not get that name.
- */
-function isException(refusal: string, { deadNames }: Outcome): boolean {
-  const errors = refusal.split('\n').filter((line) => line.includes(': service.'))
-  const isProven = (error: string): boolean =>
-    deadNames.some((name) => error.includes(`the DNS name ${name} belongs to`))
-  return errors.length > 0 && errors.every(isProven)
+const SCENARIOS = readInterfaceLines('inputs.jsonl')
+  .map((line) => JSON.parse(line) as Scenario<Step & Outcome>)
+  .filter((_, n) => IS_LONG || n % 18 === 0)
+
+/** Returns true if a step was accepted and gave the recorded answers. */
+function agrees(recorded: Outcome, outcome: Outcome | string): boolean {
+  if (typeof outcome === 'string') return false
+  return Object.entries(recorded.answers).every(
+    // A name that two services declare has no right answer.
+    ([name, answer]) => recorded.deadNames.includes(name) || outcome.answers[name] === answer,
+  )
 }
 
-/** The newest release comes first. It repeats most inputs of the others. */
-const FILES = listVersionsWith('inputs.jsonl')
-  .map((version) => `${version}/inputs.jsonl`)
-  .toReversed()
-
-/** Each distinct scenario, with the newest file that has it. */
-const FILE_OF_LINE = new Map<string, string>()
-for (const file of sampleOf(FILES, 1)) {
-  const text = readFileSync(join(import.meta.dirname, file), 'utf8')
-  for (const line of text.trimEnd().split('\n')) FILE_OF_LINE.getOrInsert(line, file)
-}
-
-describe.each([...Map.groupBy(FILE_OF_LINE, ([, file]) => file)])('%s', (_file, lines) => {
-  const scenarios = lines
-    .map(([line]) => JSON.parse(line) as Scenario<Step & Outcome>)
-    .filter((_, n) => IS_LONG || n % 18 === 0)
-
-  test.each(scenarios)('$title is accepted and gives the same answers', async (scenario) => {
-    const steps = scenario.steps.values()
-    for await (const outcome of play({ readCommand, HttpFixture }, scenario)) {
-      const step = steps.next().value
-      if (step === undefined) break
-      if (typeof outcome === 'string' && isException(outcome, step)) break
-      // A name that two services declare has no right answer.
-      const answers = Object.entries(step.answers).filter(
-        ([name]) => !step.deadNames.includes(name),
-      )
-      const context = `cairn ${step.argv.join(' ')}\n${step.file ?? ''}`
-      expect(outcome, context).toMatchObject({ answers: Object.fromEntries(answers) })
+/** Plays a scenario up to the first step that differs. The later steps depend on that step. */
+async function findDifference(scenario: Scenario<Step & Outcome>) {
+  let number = 0
+  for await (const outcome of play({ readCommand, HttpFixture }, scenario)) {
+    const recorded = scenario.steps[number++]
+    if (recorded !== undefined && !agrees(recorded, outcome)) {
+      return { step: `${scenario.title}, step ${number}`, recorded, outcome }
     }
-  })
+  }
+  return undefined
+}
+
+test.each(SCENARIOS)('$title is accepted and gives the same answers', async (scenario) => {
+  const difference = await findDifference(scenario)
+  const listed = listBroken('inputs').filter((step) => step.startsWith(`${scenario.title}, step `))
+  const found = difference === undefined ? [] : [difference.step]
+  expect(new Set(found), JSON.stringify(difference)).toEqual(new Set(listed))
 })

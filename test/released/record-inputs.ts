@@ -13,7 +13,7 @@ import { RELEASES } from './releases.ts'
 const RANDOM_SCENARIOS = 120
 const BLOCK = /(?:<!-- test:file name="([^"]+)" -->\s*)?^```(toml|sh)\n([\s\S]*?)^```$/gm
 const COMMAND =
-  /^(?:\.\/)?cairn ((?:apply|policy|register|deregister|drain|override|canary|export) [^#|>\n]*)/gm
+  /^(?:\.\/)?cairn ((?:apply|register|instance|service (?:add|set|delete)|canary|export) [^#|>\n]*)/gm
 const SELECTOR = /`((?:\*|[\w.]+=[^\s`]+))`/g
 
 /** Returns a page's service files and service commands, and its selectors if it is about routing. */
@@ -38,7 +38,7 @@ function scenarioOfPage(title: string, page: string): Scenario {
     }
   }
   for (const [, selector] of /routing|canary/.test(title) ? page.matchAll(SELECTOR) : []) {
-    steps.push({ argv: ['policy', 'selectors', `route=${selector}`] })
+    steps.push({ argv: ['service', 'add', `selector-${steps.length}`, `route=${selector}`] })
   }
   const names = page.matchAll(/(?<![\w.-])([a-z][\w-]*)\.nacos\b/g).map(([, name = '']) => name)
   return { title, names: [...new Set(names)], steps }

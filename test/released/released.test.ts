@@ -17,11 +17,12 @@ import { at, DnsFixture } from '../core/dns/answer/fixture.ts'
 import { ref } from '../core/registry/build.ts'
 import { startClustered } from '../engine/clustered.ts'
 import { ROUND_TRIPS } from './formats.ts'
-import { listVersionsWith } from './releases.ts'
+import { listBroken, routeOf } from './breaks.ts'
+import { LAST_RELEASE, listVersionsWith, readInterfaceLines } from './releases.ts'
 import { IS_LONG } from '../support/long.ts'
 
 const HERE = new URL('./', import.meta.url)
-const RELEASES = listVersionsWith('commands.txt')
+const RELEASES = listVersionsWith('cairn.toml')
 
 function run(argv: readonly string[], overrides: Partial<CliContext> = {}): Command {
   return readCommand({
@@ -53,10 +54,10 @@ function plain(value: unknown): string {
     .join(',')
 }
 
-/** The sample has the release with the most interfaces, and the one with the oldest records. */
-const TESTED = RELEASES.filter((name) => IS_LONG || name === RELEASES.at(-1) || name === '0.2.0')
+/** The sample has the last release, and the one with the oldest records. */
+const TESTED = RELEASES.filter((name) => IS_LONG || name === LAST_RELEASE || name === '0.2.0')
 
-describe.each(TESTED)('compatibility with release %s:', (release) => {
+describe.each(TESTED)('the stored data of release %s:', (release) => {
   const read = (file: string): string => readFileSync(new URL(`${release}/${file}`, HERE), 'utf8')
   const linesOf = (file: string): readonly string[] => read(file).trimEnd().split('\n')
   const has = (file: string): boolean => readdirSync(new URL(release, HERE)).includes(file)
@@ -71,15 +72,6 @@ describe.each(TESTED)('compatibility with release %s:', (release) => {
       return `${kind} ${ROUND_TRIPS[kind]?.(line.slice(kind.length + 1))}`
     })
     expect(reencoded).toEqual(linesOf('formats.txt'))
-  })
-
-  test.runIf(has('client.txt'))('each export and method of the Node client', () => {
-    for (const path of linesOf('client.txt')) {
-      const found = path
-        .split('.')
-        .reduce<unknown>((owner, name) => Reflect.get(Object(owner), name), { index, undici })
-      expect([path, typeof found]).toEqual([path, 'function'])
-    }
   })
 
   test('accepts its settings file, also with every default uncommented', () => {
@@ -107,26 +99,41 @@ describe.each(TESTED)('compatibility with release %s:', (release) => {
     }
     expect(refused).toEqual([])
   })
+})
+
+describe(`the interfaces of release ${LAST_RELEASE}:`, () => {
+  test('has each export and method of the Node client', () => {
+    const missing = readInterfaceLines('client.txt').filter((path) => {
+      const found = path
+        .split('.')
+        .reduce<unknown>((owner, name) => Reflect.get(Object(owner), name), { index, undici })
+      return typeof found !== 'function'
+    })
+    expect(new Set(missing)).toEqual(new Set(listBroken('clientExports')))
+  })
 
   test('accepts each command', () => {
-    const refused = linesOf('commands.txt').filter(
+    const refused = readInterfaceLines('commands.txt').filter(
       (line) => runOnce(line.split(' ')).kind === 'fail',
     )
-    expect(refused).toEqual([])
+    expect(new Set(refused)).toEqual(new Set(listBroken('commands')))
   })
 
   test('serves each HTTP route and request', async () => {
     await using fixture = new HttpFixture()
     await fixture.server.ready()
     const routes = new Set(fixture.endpoints)
-    expect(linesOf('routes.txt').filter((route) => !routes.has(route))).toEqual([])
-    const refused: string[] = []
-    for (const line of linesOf('requests.txt')) {
+    const missing = readInterfaceLines('routes.txt').filter((route) => !routes.has(route))
+    expect(new Set(missing)).toEqual(new Set(listBroken('routes')))
+    const unexpected: string[] = []
+    for (const line of readInterfaceLines('requests.txt')) {
+      if (missing.includes(routeOf(line))) continue
       const [, route = '', form] = /^(\S+ \S+)(?: (.*))?$/.exec(line) ?? []
       const { status, text } = await fixture.request(route, form)
-      if (status !== 200) refused.push(`${line}: ${status} ${text}`)
+      const isListed = listBroken('requests').includes(line)
+      if (isListed !== (status !== 200)) unexpected.push(`${line}: ${status} ${text}`)
     }
-    expect(refused).toEqual([])
+    expect(unexpected).toEqual([])
   })
 
   test('exposes each metric with its labels', async () => {
@@ -139,29 +146,30 @@ describe.each(TESTED)('compatibility with release %s:', (release) => {
     )
     const lines = (await Promise.all(pages)).join('\n').split('\n')
     const known = new Set(lines.map(seriesOf))
-    expect(linesOf('metrics.txt').filter((series) => !known.has(series))).toEqual([])
+    const missing = readInterfaceLines('metrics.txt').filter((series) => !known.has(series))
+    expect(new Set(missing)).toEqual(new Set(listBroken('metrics')))
   })
 
   test('resolves each DNS name', () => {
     const fixture = new DnsFixture({ table: { reverseZones: [parseName('10.in-addr.arpa.')] } })
     for (const [service, instances] of SERVICES) fixture.put(service, instances)
-    const answers = linesOf('names.txt').map((line) => {
+    const changed = readInterfaceLines('names.txt').filter((line) => {
       const [name = '', type = 'A'] = line.split(' ')
-      return `${name} ${type} → ${fixture.lookup(name, type as keyof typeof TYPE)}`
+      return line !== `${name} ${type} → ${fixture.lookup(name, type as keyof typeof TYPE)}`
     })
-    expect(answers).toEqual(linesOf('names.txt'))
+    expect(new Set(changed)).toEqual(new Set(listBroken('dnsNames')))
   })
 
-  test.runIf(has('grpc.txt'))('serves each gRPC request', async () => {
+  test('serves each gRPC request', async () => {
     await using fixture = await GrpcFixture.start()
     const client = await fixture.connect()
-    const refused: unknown[] = []
-    for (const line of linesOf('grpc.txt')) {
+    const refused: string[] = []
+    for (const line of readInterfaceLines('grpc.txt')) {
       const [type = ''] = line.split(' ', 1)
       const response = await client.request(type, line.slice(type.length + 1))
-      if (response.json['resultCode'] !== 200) refused.push([line, response])
+      if (response.json['resultCode'] !== 200) refused.push(line)
     }
-    expect(refused).toEqual([])
+    expect(new Set(refused)).toEqual(new Set(listBroken('grpcRequests')))
   })
 })
 

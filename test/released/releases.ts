@@ -23,3 +23,15 @@ export function listVersionsWith(file: string): readonly string[] {
   const versions = RELEASES.map(({ version }) => version)
   return versions.filter((version) => existsSync(join(import.meta.dirname, version, file)))
 }
+
+/** The only release whose interfaces are recorded. */
+export const LAST_RELEASE: string = RELEASES.at(-1)?.version ?? ''
+
+/** Reads an interface fixture of the last release. */
+export function readInterface(file: string): string {
+  return readFileSync(join(import.meta.dirname, LAST_RELEASE, file), 'utf8')
+}
+
+export function readInterfaceLines(file: string): readonly string[] {
+  return readInterface(file).trimEnd().split('\n')
+}

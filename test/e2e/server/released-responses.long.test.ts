@@ -1,10 +1,8 @@
-import { globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { listBroken, routeOf } from '../../released/breaks.ts'
+import { readInterface } from '../../released/releases.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
-
-const RELEASED = join(import.meta.dirname, '../../released')
 
 /** Returns the path of every field in a JSON value, such as `instances[].override.by`. */
 function fieldPaths(value: unknown, path = ''): readonly string[] {
@@ -16,22 +14,31 @@ function fieldPaths(value: unknown, path = ''): readonly string[] {
   })
 }
 
-test.each(globSync('*/responses.txt', { cwd: RELEASED }))(
-  'responses keep every JSON field listed in %s',
-  async (file) => {
-    await using server = await TestServer.start()
-    const entries = readFileSync(join(RELEASED, file), 'utf8').matchAll(/^(\S.*)\n(?: {2}(.*))?/gm)
-    for (const [, request = '', fields] of entries) {
-      const [method = '', path = '', body = null] = request.split(' ')
-      const check = async (): Promise<void> => {
-        const response = await sendRequest(server.url + path, { method, body })
-        const text = await response.text()
-        const present = fields === undefined ? [] : fieldPaths(JSON.parse(text))
-        const missing = fields?.split(' ').filter((field) => !present.includes(field)) ?? []
-        expect([request, response.status, missing]).toEqual([request, 200, []])
-      }
-      // The history is written in the background.
-      await (method === 'GET' ? eventually(check) : check())
+test('responses keep every JSON field of the last release', async () => {
+  await using server = await TestServer.start()
+  const brokenFields = new Set(listBroken('responseFields'))
+  const missingFields = new Set<string>()
+  const entries = readInterface('responses.txt').matchAll(/^(\S.*)\n(?: {2}(.*))?/gm)
+  for (const [, request = '', fields] of entries) {
+    if (listBroken('routes').includes(routeOf(request))) continue
+    const [method = '', path = '', body = null] = request.split(' ')
+    const check = async (): Promise<readonly string[]> => {
+      const response = await sendRequest(server.url + path, { method, body })
+      const text = await response.text()
+      const isRefused = listBroken('requests').includes(request)
+      expect(response.status !== 200, `${request}: ${response.status} ${text}`).toBe(isRefused)
+      if (isRefused || fields === undefined) return []
+      const present = fieldPaths(JSON.parse(text))
+      const missing = fields
+        .split(' ')
+        .filter((field) => !present.includes(field))
+        .map((field) => `${routeOf(request)} ${field}`)
+      expect(missing.filter((field) => !brokenFields.has(field))).toEqual([])
+      return missing
     }
-  },
-)
+    // The history is written in the background.
+    const missing = await (method === 'GET' ? eventually(check) : check())
+    for (const field of missing) missingFields.add(field)
+  }
+  expect(missingFields).toEqual(brokenFields)
+})

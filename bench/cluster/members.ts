@@ -139,7 +139,7 @@ export async function startMembers(
       address: `127.0.0.${11 + index}`,
       directory: join(directory, name),
       settings: `[health]\nchecks = ${hasChecks}\n`,
-      // Omits `--access.open`, which loopback does not need and early releases do not know.
+      // Loopback needs no `--access.allow-unauthenticated`.
       needsCredentials: true,
       // etcd ends with this process, however that ends.
       wrapper: ['setpriv', '--pdeathsig=KILL'],

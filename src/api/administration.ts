@@ -165,8 +165,6 @@ export interface AccessRecordJson {
 export interface SettingsResponse {
   readonly settings: readonly {
     readonly name: string
-    /** The documented name. Present only if `name` is the old name of a renamed setting. */
-    readonly currentName?: string | undefined
     /** The setting's value as TOML, or null for a secret. */
     readonly value: string | null
     /** The source of the value: `default`, a file position, an environment variable or a flag. */

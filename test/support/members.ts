@@ -182,7 +182,7 @@ export class Member {
     const { wrapper = [], flags = [], env = {}, directory: folder, main } = this.#options
     const log = openSync(join(folder, `${program}.log`), 'a')
     const [file, ...args] = [...wrapper, 'etcd', '--config-file', this.#etcdFile]
-    const access = this.#options.needsCredentials ? [] : ['--access.open']
+    const access = this.#options.needsCredentials ? [] : ['--access.allow-unauthenticated']
     const command =
       program === 'server' ? [...access, ...flags] : ['cluster', program, join(folder, program)]
     const options = { wrapper, env: program === 'server' ? env : {}, folder, log, main }

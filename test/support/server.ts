@@ -51,7 +51,12 @@ export class TestServer implements AsyncDisposable {
     this.folder = folder
     const ports = ['--http.port=0', '--dns.port=0']
     // Some tests listen beyond loopback. Only the login tests need authentication.
-    const usual = [...ports, '--dns.warm-up=0s', '--health.checks=false', '--access.open']
+    const usual = [
+      ...ports,
+      '--dns.warm-up=0s',
+      '--health.checks=false',
+      '--access.allow-unauthenticated',
+    ]
     // Outside Vitest too, a server must not read the settings of an installed Cairn.
     const env = { CAIRN_CONFIG: ownEnvironment()['CAIRN_CONFIG'] ?? '/dev/null', ...options.env }
     this.#child = spawnCairn([...usual, ...(options.flags ?? [])], { ...options, env, folder })

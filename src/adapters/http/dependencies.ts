@@ -203,8 +203,6 @@ export interface HttpDeps
    */
   readonly settings: () => readonly {
     readonly key: string
-    /** The documented key of a setting that was renamed after `key` was released. */
-    readonly currentKey?: string | undefined
     readonly formatted: string
     readonly isSecret: boolean
     readonly origin: string

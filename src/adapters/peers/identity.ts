@@ -19,11 +19,6 @@ export interface PeerIdentity {
  */
 export const PEER_PROTOCOL = 'cairn-peers/2'
 
-/** Returns the expiry of a member's certificate as Unix time in seconds. */
-export function peerCertificateExpiry({ cert }: PeerIdentity): number {
-  return Math.floor(new X509Certificate(cert).validToDate.getTime() / 1_000)
-}
-
 export function peerTlsOptions(identity: PeerIdentity): SecureContextOptions {
   return { ...identity, minVersion: 'TLSv1.3' }
 }

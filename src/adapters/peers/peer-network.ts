@@ -16,7 +16,7 @@ import { millis } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { PeerInfo } from './member-info.ts'
 import { PeerListener } from './listener.ts'
-import { peerCertificateExpiry, type PeerIdentity } from './identity.ts'
+import type { PeerIdentity } from './identity.ts'
 import { ClusterPeer } from './peer.ts'
 import type { RequestHandler } from './requests.ts'
 import { DuplicateMembers } from './duplicates.ts'
@@ -174,7 +174,6 @@ export class PeerNetwork implements Peers, PeerFeatures, PeerHangs, Disposable {
     return {
       peers,
       refused: this.#rejections,
-      certificateExpiry: peerCertificateExpiry(this.#identity),
     }
   }
 

@@ -7,7 +7,6 @@ const SERVER_USAGE = defineCommand({
   summary: 'start the server (default command)',
   flags: {
     'check-config': switchFlag('validate the settings and zone files; exit 78 on errors'),
-    'print-config': switchFlag('same as cairn settings'),
   },
   notes: `  --SECTION.KEY VALUE overrides a setting; see cairn help settings.
 `,

@@ -119,7 +119,7 @@ export function readCommand(context: CliContext): Command {
   // in other settings.
   const toleratesErrors = spec !== undefined && parsed.switches.size === 0
   if (errors.length > 0 && !toleratesErrors) return settingsError(errors, parsed)
-  if (parsed.command === 'settings' || parsed.switches.has('print-config')) {
+  if (parsed.command === 'settings') {
     return printSettings(loaded, parsed.options)
   }
   const runnable = { settings, rows, warnings, file }

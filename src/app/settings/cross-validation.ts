@@ -225,10 +225,10 @@ function* checkBridges({ bridge }: Settings, rows: Rows): Iterable<SettingsError
     const key = `bridge.${name}`
     const isExplicit = (row: (typeof rows)[number]): boolean =>
       row.key.startsWith(`${key}.`) && row.origin !== 'default'
-    const where = rows.find(isExplicit)?.origin ?? key
-    if (url === '') yield { where, what: `${key}.url: is missing` }
+    const locate = (): string => rows.find(isExplicit)?.origin ?? key
+    if (url === '') yield { where: locate(), what: `${key}.url: is missing` }
     if ((username === '') !== (passwordFile === '')) {
-      yield { where, what: `${key}: username and password_file must be set together` }
+      yield { where: locate(), what: `${key}: username and password_file must be set together` }
     }
   }
   const mirroring = bridge.filter(({ configs }) => configs === 'follow')
@@ -250,11 +250,12 @@ function sharesNamespace(a: BridgeSettings, b: BridgeSettings): boolean {
 function* checkWebhooks({ notify }: Settings, rows: Rows): Iterable<SettingsError> {
   for (const { name, url, template, secretFile } of notify) {
     const section = `notify.${name}`
-    const explicit = rows.filter(
-      (row) => row.key.startsWith(`${section}.`) && row.origin !== 'default',
-    )
-    const whereOf = (key: string): string =>
-      (explicit.find((row) => row.key === key) ?? explicit[0])?.origin ?? section
+    const whereOf = (key: string): string => {
+      const explicit = rows.filter(
+        (row) => row.key.startsWith(`${section}.`) && row.origin !== 'default',
+      )
+      return (explicit.find((row) => row.key === key) ?? explicit[0])?.origin ?? section
+    }
     if (url === '') yield { where: whereOf(''), what: `${section}.url: is missing` }
     if (secretFile === '' || supportsSigning(template)) continue
     const key = `${section}.secret_file`

@@ -5,6 +5,7 @@ import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import { invalid } from '../../kernel/errors.ts'
 import { asObject, isObject } from '../../kernel/json.ts'
 import { dropInDirectory, listDropIns } from './files.ts'
+import { oldKeyOf } from './old-keys.ts'
 import { locateValues } from './toml-positions.ts'
 import { parseToml } from './toml.ts'
 
@@ -18,7 +19,7 @@ export type SettingChanges = Readonly<Record<string, string | undefined>>
  * Returns the new text of each file that `edits` change, by path, and writes nothing. A setting is
  * edited in the last file that sets it, so that no other file overrides the edit. Other settings go
  * to the drop-in `dropInName` if conf.d exists, and to the main file otherwise. A removal applies
- * to all files.
+ * to all files. An edited setting loses its old key, which would contradict the edit.
  */
 export function planSettingEdits(
   mainFile: string,
@@ -30,7 +31,9 @@ export function planSettingEdits(
   const directory = dropInDirectory(mainFile)
   const hasDirectory = directory !== undefined && existsSync(directory)
   const fallback = hasDirectory ? join(directory, dropInName) : mainFile
-  const targeted = Object.entries(edits).flatMap((entry) => {
+  const oldKeys = Object.keys(edits).flatMap((key) => oldKeyOf(key) ?? [])
+  const removals = oldKeys.map((key) => [key, undefined] as const)
+  const targeted = [...Object.entries(edits), ...removals].flatMap((entry) => {
     const holders = paths.filter((path) => isSetIn(path, before.get(path) ?? '', entry[0]))
     const targets = entry[1] === undefined ? holders : [holders.at(-1) ?? fallback]
     return targets.map((path) => ({ path, entry }))

@@ -3,6 +3,7 @@ import { promisify } from 'node:util'
 import { gunzipSync, gzip } from 'node:zlib'
 import { CairnError, errorMessage, invalid } from '../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
+import { currentKeyOf } from './old-keys.ts'
 
 /** The limit on the total size of the files in a bundle. */
 export const BUNDLE_FILES_BYTES_MAX: number = 64 * 2 ** 20
@@ -72,7 +73,7 @@ export function unpackBundle(packed: string): SharedBundle {
   if (outside !== undefined) {
     throw invalid(`the copied file ${JSON.stringify(outside)} is outside dns.zones_dir`)
   }
-  const values = asTexts(json.values)
+  const values = withCurrentKeys(asTexts(json.values))
   const contents = asTexts(json.contents)
   const key = Object.keys({ ...values, ...contents }).find((name) => !SETTING_KEY.test(name))
   if (key !== undefined) throw invalid(`${JSON.stringify(key)} is not a setting`)
@@ -81,7 +82,7 @@ export function unpackBundle(packed: string): SharedBundle {
     contents,
     zones,
     omitted: asStrings(json.omitted),
-    unshared: asTexts(json.unshared),
+    unshared: withCurrentKeys(asTexts(json.unshared)),
     schedule: parseSchedule(json.schedule),
   }
 }
@@ -100,6 +101,13 @@ function decompress(packed: string): string {
 function asTexts(value: unknown): Readonly<Record<string, string>> {
   const entries = Object.entries(asObject(value))
   return Object.fromEntries(entries.map(([key, text]) => [key, asString(text)]))
+}
+
+/** A backup keeps its bundle for good, and with it the keys of the release that packed it. */
+function withCurrentKeys(
+  values: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(values).map(([key, text]) => [currentKeyOf(key), text]))
 }
 
 function isInside(path: string): boolean {

@@ -10,8 +10,6 @@ export type PeerRejectionReason = 'crowd' | 'certificate' | 'name' | 'timeout'
 export interface PeerStats {
   readonly peers: readonly PeerLinkStats[]
   readonly refused: Readonly<Record<PeerRejectionReason, number>>
-  /** Expiry of the peer certificate, as Unix time in seconds. */
-  readonly certificateExpiry: number
 }
 
 interface PeerLinkStats {

@@ -138,7 +138,6 @@ export async function someSources(changes: Partial<MetricSources> = {}): Promise
         },
       ],
       refused: { crowd: 1, certificate: 2, name: 3, timeout: 4 },
-      certificateExpiry: 1_800_000_000,
     }),
     certificates: () => ({ 'http.tls_cert': 1_800_000_000 }),
     log: () => ({ droppedLines: 0 }),

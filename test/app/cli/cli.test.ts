@@ -120,38 +120,35 @@ test('every common setting exists', () => {
   expect(COMMON_SETTINGS.filter((key) => !known.has(key))).toEqual([])
 })
 
-test.each(['settings', '--print-config', 'server --print-config'])(
-  '%j prints the values',
-  (line) => {
-    const command = run(`${line} --dns.ttl 7s`)
-    expect(command.kind).toBe('print')
-    expect('text' in command && command.text).toMatch(/^dns\.ttl = "7s" +# --dns\.ttl$/m)
-  },
-)
+test('cairn settings prints the values', () => {
+  const command = run('settings --dns.ttl 7s')
+  expect(command.kind).toBe('print')
+  expect('text' in command && command.text).toMatch(/^dns\.ttl = "7s" +# --dns\.ttl$/m)
+})
 
-test('a deprecated setting is accepted with a warning', () => {
+test('an old key without an effect is accepted with a warning', () => {
   const text = '[server]\nmode = "standalone"'
   const context = { env: { CAIRN_DNS_STRANGER_RATIO: '1.8' }, readFile: () => text }
   const warnings = [
     {
       where: '--dns.stranger_ratio',
-      what: 'dns.stranger_ratio: is deprecated and has no effect; use dns.rrl_per_second to limit responses',
+      what: 'dns.stranger_ratio: has no effect, so remove it; use dns.rrl_per_second to limit responses',
     },
     {
       where: '/etc/cairn/cairn.toml:2:1',
-      what: 'server.mode: is deprecated and has no effect; set cluster.members to run a cluster',
+      what: 'server.mode: has no effect, so remove it; set cluster.members to run a cluster',
     },
     {
       where: 'CAIRN_DNS_STRANGER_RATIO',
-      what: 'dns.stranger_ratio: is deprecated and has no effect; use dns.rrl_per_second to limit responses',
+      what: 'dns.stranger_ratio: has no effect, so remove it; use dns.rrl_per_second to limit responses',
     },
   ]
   expect(run('--dns.stranger_ratio 2', context)).toMatchObject({ kind: 'serve', warnings })
   const printed = run('settings --dns.stranger-ratio=2', context)
   expect('text' in printed && printed.text).toContain(
-    '\n# /etc/cairn/cairn.toml:2:1 server.mode: is deprecated',
+    '\n# /etc/cairn/cairn.toml:2:1 server.mode: has no effect',
   )
-  // Deprecated settings are never suggested.
+  // Old keys are never suggested.
   expect(run('--server.modd=1')).toMatchObject({
     text: expect.not.stringContaining('server.mode,'),
   })

@@ -257,7 +257,7 @@ test('lists and tables are read from all sources', () => {
   )
 })
 
-test('--print-config prints an equivalent settings file', () => {
+test('cairn settings prints an equivalent settings file', () => {
   const toml = 'dns.ttl = "2m"\ndns.answers = 3\n[dns.namespace_aliases]\nprod = "6f2b"\n'
   const first = read({ toml, env: { CAIRN_HTTP_BODY_MAX: '3KiB' } })
   const printed = formatEffectiveSettings(first.rows)

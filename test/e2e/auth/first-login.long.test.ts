@@ -8,7 +8,7 @@ import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 /** Flags with which an operator would start a server for a network. */
-const NETWORK_FLAGS = ['--listen=0.0.0.0', '--access.open=false']
+const NETWORK_FLAGS = ['--listen=0.0.0.0', '--access.allow-unauthenticated=false']
 const STORED = fileURLToPath(new URL('../../released/0.1.0/stored.tar.gz', import.meta.url))
 
 async function statusOf({ url }: TestServer, credentials = ''): Promise<number> {
@@ -50,7 +50,7 @@ test('data that predates logins keeps authentication disabled, with a warning', 
 test('a localhost-only server is not exposed without authentication by accident', async () => {
   const folder = makeDirectory()
   const ports = ['--http.port=0', '--dns.port=0']
-  const first = await TestServer.start({ flags: ['--access.open=false'] }, folder)
+  const first = await TestServer.start({ flags: ['--access.allow-unauthenticated=false'] }, folder)
   await first.stop()
   const refused = await runCairn([...ports, ...NETWORK_FLAGS], { folder })
   expect(refused.code).toBe(78)

@@ -85,7 +85,10 @@ test('an old backup restored into a new directory starts open', async () => {
   const folder = makeDirectory()
   copyFileSync(join(source.folder, 'old.backup'), join(folder, 'old.backup'))
   await runCairn(['restore', 'old.backup'], { folder })
-  await using server = await TestServer.start({ flags: ['--access.open=false'] }, folder)
+  await using server = await TestServer.start(
+    { flags: ['--access.allow-unauthenticated=false'] },
+    folder,
+  )
   expect(await anonymousStatus(server)).toBe(200)
 })
 

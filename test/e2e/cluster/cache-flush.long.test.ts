@@ -37,7 +37,7 @@ test.skipIf(!hasEtcd)(
 
 test('a flush needs permission', async () => {
   await using server = await TestServer.start({
-    flags: ['--listen=0.0.0.0', '--access.open=false'],
+    flags: ['--listen=0.0.0.0', '--access.allow-unauthenticated=false'],
   })
   const response = await sendRequest(`${server.url}/cairn/v1/dns/cache`, { method: 'DELETE' })
   expect(response.status).toBe(403)

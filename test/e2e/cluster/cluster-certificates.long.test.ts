@@ -52,7 +52,6 @@ test.skipIf(!hasEtcd)(
     a.signal('SIGHUP')
     const expiry = new X509Certificate(renewed.cert).validToDate.getTime() / 1_000
     await eventually(async () => {
-      expect(await metric(a, 'cairn_peer_certificate_expiry')).toBe(expiry)
       expect(await metric(a, 'cairn_tls_certificate_expiry')).toBe(expiry)
     })
   },

@@ -209,7 +209,10 @@ test.skipIf(!HAS_CHROMIUM)(
   'login is required, and read-only users see disabled buttons (skipped without Chromium)',
   async () => {
     const folder = makeDirectory()
-    await using server = await TestServer.start({ flags: ['--access.open=false'] }, folder)
+    await using server = await TestServer.start(
+      { flags: ['--access.allow-unauthenticated=false'] },
+      folder,
+    )
     const api = new NacosApi(server.url)
     for (const ip of ['10.0.1.1', '10.0.1.2']) await api.register('orders', ip, 80)
     const port = `--http.port=${server.http}`

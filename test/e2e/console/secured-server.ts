@@ -14,7 +14,10 @@ export async function startSecured(
   folder: string = makeDirectory(),
   hasData = true,
 ): Promise<SecuredServer> {
-  const server = await TestServer.start({ flags: [...flags, '--access.open=false'] }, folder)
+  const server = await TestServer.start(
+    { flags: [...flags, '--access.allow-unauthenticated=false'] },
+    folder,
+  )
   if (hasData) {
     const api = new NacosApi(server.url)
     for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await api.register('orders', ip, 80)

@@ -113,7 +113,7 @@ describe.skipIf(!has('dig'))('cookies (skipped without dig)', () => {
 })
 
 test('the secret is never printed', async () => {
-  const { stdout } = await runCairn(['server', '--print-config', `--dns.cookie-secret=${SECRET}`])
+  const { stdout } = await runCairn(['settings', `--dns.cookie-secret=${SECRET}`])
   expect(stdout).toContain('# dns.cookie_secret = "********"')
   expect(stdout).not.toContain(SECRET)
   const { code, stderr } = await runCairn(['--dns.cookie-secret=hunter2'])

@@ -129,7 +129,7 @@ test('direct and indirect forwarding loops are detected and stopped', async () =
 
 test('with login required, unauthenticated HTTP requests trigger no forwarding', async () => {
   await using upstream = await FakeUpstream.start()
-  const closed = ['--listen=0.0.0.0', '--access.open=false']
+  const closed = ['--listen=0.0.0.0', '--access.allow-unauthenticated=false']
   await using server = await TestServer.start({
     flags: [`--dns.forward=${upstream.address}`, ...closed],
   })

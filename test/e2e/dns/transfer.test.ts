@@ -212,7 +212,7 @@ test('invalid keys are reported with their location, and secrets are never print
     'dns.secondaries "127.0.0.1 other": the key "other." does not exist',
   ])
   const env = { CAIRN_DNS_TSIG_KEYS: `xfr=${KEY_SECRET}` }
-  const printed = await runCairn(['--print-config'], { env })
+  const printed = await runCairn(['settings'], { env })
   expect(printed.stdout).toContain('# dns.tsig_keys = "********"')
   expect(printed.stdout).not.toContain(KEY_SECRET)
   const absent = await runCairn(['--dns.tsig-keys-file=none'], { folder })

@@ -8,7 +8,7 @@ import { eventually, runCairn, TestServer } from '../../support/server.ts'
 test('cairn status and the metrics name a dead upstream, a failed join and a bad key', async () => {
   const upstream = `127.0.0.1:${await freePort()}`
   await using server = await TestServer.start({
-    flags: [`--dns.forward=${upstream}`, '--access.open=false'],
+    flags: [`--dns.forward=${upstream}`, '--access.allow-unauthenticated=false'],
   })
   const { folder } = server
   const cairn = (command: string) =>
@@ -43,6 +43,5 @@ test('cairn status and the metrics name a dead upstream, a failed join and a bad
     expect(page).toContain(
       `cairn_server_problems{problem="forwarding_down",subject="${upstream}"} 1`,
     )
-    expect(page).toContain('cairn_server_problems{problem="records_need_upgrade",subject=""} 0')
   })
 })

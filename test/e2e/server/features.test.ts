@@ -263,13 +263,12 @@ test('invalid content is published and logged, unless its namespace is strict', 
   expect(await publish('a: {b: c}')).toBe('true')
 })
 
-test('the API lists a renamed setting under its released and current names', async () => {
+test('the API lists a setting with its value and source', async () => {
   const { settings } = JSON.parse(await api().call('GET', '/cairn/v1/settings')) as {
     settings: unknown
   }
   expect(settings).toContainEqual({
-    name: 'access.login_life',
-    currentName: 'access.token_ttl',
+    name: 'access.token_ttl',
     value: '"20s"',
     from: '--access.token-ttl',
   })

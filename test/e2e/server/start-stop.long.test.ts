@@ -218,7 +218,7 @@ test('an unknown flag is a usage error with exit code 2', async () => {
   expect(stderr).toBe('cairn: unknown flag --dns.prot, did you mean --dns.port?\nTry cairn help.\n')
 })
 
-test('--version, --help and --print-config print and exit with 0', async () => {
+test('--version, --help and settings print and exit with 0', async () => {
   const version = await runCairn(['--version'])
   expect(version).toMatchObject({ code: 0, stderr: '' })
   const commit = readGitCommit(join(import.meta.dirname, '../../..'))
@@ -229,7 +229,7 @@ test('--version, --help and --print-config print and exit with 0', async () => {
   const help = await runCairn(['--help'])
   expect(help).toMatchObject({ code: 0, stderr: '' })
   expect(help.stdout).toContain('cairn help COMMAND')
-  const printed = await runCairn(['--print-config', '--dns.ttl=7s'])
+  const printed = await runCairn(['settings', '--dns.ttl=7s'])
   expect(printed).toMatchObject({ code: 0, stderr: '' })
   expect(printed.stdout).toMatch(/^dns\.ttl = "7s" +# --dns\.ttl$/m)
   // The output is a valid settings file.

@@ -26,7 +26,9 @@ import { Cluster } from '../../support/test-cluster.ts'
 let server: TestServer
 
 beforeAll(async () => {
-  server = await TestServer.start({ flags: ['--health.checks=true', '--access.open=false'] })
+  server = await TestServer.start({
+    flags: ['--health.checks=true', '--access.allow-unauthenticated=false'],
+  })
 })
 afterAll(() => server[Symbol.asyncDispose]())
 

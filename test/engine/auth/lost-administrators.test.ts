@@ -75,7 +75,7 @@ test('a server that was closed starts closed on data without a list of administr
 })
 
 test.each([false, true])(
-  'a closed server that starts empty on loopback opens only with access.open (%s)',
+  'a closed server that starts empty on loopback opens only with allow_unauthenticated (%s)',
   async (mayBeOpen) => {
     const { member } = await build()
     const conditions = { isLocal: true, mayBeOpen, isNew: true, isMember: false }

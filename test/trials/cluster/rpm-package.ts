@@ -24,7 +24,7 @@ copyFileSync(newer, join(machines.directory, 'a/srv/new.rpm'))
 copyFileSync(older, join(machines.directory, 'a/srv/old.rpm'))
 run(`rpm -i --nodeps /srv/old.rpm; cairn health --wait 60
   cairn register before 127.0.0.1:22 --persistent
-  printf 'server.listen = ["0.0.0.0"]\\naccess.open = true\\n' >/etc/cairn/conf.d/network.toml
+  printf 'server.listen = ["0.0.0.0"]\\naccess.allow_unauthenticated = true\\n' >/etc/cairn/conf.d/network.toml
   systemctl restart cairn`)
 await expectInDns()
 logStep('the RPM starts the server, which reads conf.d')

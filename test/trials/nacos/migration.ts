@@ -103,7 +103,7 @@ writeFileSync(file, '')
 const flags = [
   `--http.port=${await freeHttpPort()}`,
   `--config=${file}`,
-  '--access.open=false',
+  '--access.allow-unauthenticated=false',
   '--health.checks=true',
 ]
 await using cairn = await TestServer.start({ flags }, folder)

@@ -9,10 +9,9 @@ import { jsonReply } from './json-replies.ts'
  */
 export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint {
   const rows = () =>
-    deps.settings().map(({ key, currentKey, formatted, isSecret, origin }) => {
+    deps.settings().map(({ key, formatted, isSecret, origin }) => {
       return {
         name: key,
-        currentName: currentKey,
         value: isSecret ? null : formatted,
         from: origin,
       }

@@ -52,11 +52,6 @@ export function declarePeerMetrics({ gauge, counter }: MetricCollectors<PeerStat
     ({ refused }) => refused,
     'cause',
   )
-  gauge(
-    'cairn_peer_certificate_expiry_timestamp_seconds',
-    'Unix time at which the certificate of this member (cluster.cert) expires.',
-    (stats) => stats.certificateExpiry,
-  )
 }
 
 function directionRows(peer: string, sent: number, received: number): readonly MetricRow[] {

@@ -15,9 +15,12 @@ import { scheduleOf } from '../../server/backup-schedule.ts'
 import { readNamedFile } from '../../server/shared-settings.ts'
 import { editSettings } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../../settings/files.ts'
+import { listUnknownKeys } from '../../settings/list.ts'
+import { currentKeyOf } from '../../settings/old-keys.ts'
 import { resolveSettings, type SettingsResult } from '../../settings/read.ts'
 import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
 import { unpackBundle, type BundledZone, type SharedBundle } from '../../settings/shared-bundle.ts'
+import type { SettingsError } from '../../settings/toml.ts'
 import { replacedBackupPath, restoreBackup, type RestoreArgs } from './restore-backup.ts'
 import { findZonesDir, prepareInstall } from '../cluster/install-shared-settings.ts'
 import { listUncopied } from '../cluster/join-advice.ts'
@@ -28,12 +31,17 @@ import { formatCommand } from '../../../kernel/command-line.ts'
 interface SavedSettings {
   readonly bundle: SharedBundle
   readonly warnings: readonly string[]
+  /** The keys and sections that this version does not know. `bundle` lacks them. */
+  readonly unknownKeys: readonly string[]
 }
 
 /** The contents of a backup's files in Base64, by their path within the settings directory. */
 type SavedFiles = ReadonlyMap<string, string>
 
-/** Implements `cairn restore FILE --with-settings`. */
+/**
+ * Implements `cairn restore FILE --with-settings`. If the backup has unknown keys, restores
+ * everything else and then throws, so that a script notices that the restore is incomplete.
+ */
 export async function restoreWithSettings(
   args: LocalSettings & RestoreArgs,
   print: (line: string) => void,
@@ -57,6 +65,12 @@ export async function restoreWithSettings(
     print(`the previous shared settings are backed up in ${path}`)
   }
   for (const line of describeRestore(install(), saved, local)) print(line)
+  if (saved.unknownKeys.length === 0) return
+  const keys = sanitizeForTerminal(saved.unknownKeys.join(', '))
+  throw invalid(
+    `the backup has settings that this version does not know: ${keys}; the rest was restored. ` +
+      'To see their values, extract the settings with --settings-to DIR',
+  )
 }
 
 /**
@@ -91,7 +105,13 @@ function readScheduledSettings(packed: string): SavedSettings {
     ...bundle.omitted.map((subject) => `the backup lacks ${subject}`),
     ...broken.map(({ zone }) => `the zone ${zone} had errors; see cairn server --check-config`),
   ]
-  return { bundle, warnings }
+  const { values, contents, unshared } = bundle
+  const keys = Object.keys({ ...values, ...contents, ...unshared })
+  const unknownKeys = listUnknownKeys(keys, readHostFacts())
+  const known = (texts: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+    Object.fromEntries(Object.entries(texts).filter(([key]) => !unknownKeys.includes(key)))
+  const restorable = { ...bundle, values: known(values), contents: known(contents) }
+  return { bundle: restorable, warnings, unknownKeys }
 }
 
 /** Returns the shared settings and zones in a backup's files. Throws if there are none. */
@@ -111,11 +131,13 @@ function readSavedSettings(files: readonly BackupFile[], settingsFile: string): 
     const copy = join(FILES_DIRECTORY, basename(path))
     return saved.get(path.endsWith(copy) ? copy : (locate(path) ?? ''))
   }
-  const { settings, rows } = resolveSaved(saved, basename(settingsFile), read)
+  const resolved = resolveSaved(saved, basename(settingsFile), read)
+  const { settings, rows } = resolved
   const values: Record<string, string> = {}
   const contents: Record<string, string> = {}
   const unshared: Record<string, string> = {}
-  const [omitted, warnings]: [string[], string[]] = [[], []]
+  const omitted: string[] = []
+  const warnings = listSavedWarnings(resolved)
   for (const { key, formatted, shared, isSecret, origin } of rows) {
     if (shared === undefined && !isSecret && origin !== 'default') unshared[key] = formatted
     if (shared?.isDefault !== false) continue
@@ -135,7 +157,25 @@ function readSavedSettings(files: readonly BackupFile[], settingsFile: string): 
     warnings.push(`the backup lacks ${settings.dns.zonesDir}; no zone files were restored`)
   const zones = zonesDir === undefined ? [] : readZones(saved, zonesDir)
   const schedule = scheduleOf(settings)
-  return { bundle: { values, contents, zones, omitted, unshared, schedule }, warnings }
+  const bundle = { values, contents, zones, omitted, unshared, schedule }
+  return { bundle, warnings, unknownKeys: resolved.unknownKeys.map(subjectOf) }
+}
+
+/**
+ * Names the old keys of a backup's settings, and the invalid values of the former host's own
+ * settings, which the list of the settings that were not restored cannot show.
+ */
+function listSavedWarnings({ rows, mistakes, warnings }: SettingsResult): string[] {
+  const oldKeys = warnings.filter(({ isSuspicious }) => isSuspicious !== true)
+  const invalidValues = mistakes.filter((mistake) =>
+    rows.some(({ key, origin }) => key === subjectOf(mistake) && origin === 'default'),
+  )
+  return [...oldKeys, ...invalidValues].map(({ where, what }) => `in the backup, ${where} ${what}`)
+}
+
+/** Returns the current key of the setting with which a message about the settings begins. */
+function subjectOf({ what }: SettingsError): string {
+  return currentKeyOf(what.split(': ', 1)[0] ?? '')
 }
 
 /** Returns the settings that must not take effect without the file that `key` names. */
@@ -168,10 +208,10 @@ function resolveSaved(
     { ...files, env: {}, flags: [], readFile: (path) => decode(read(path)) },
     readHostFacts(),
   )
-  // An invalid setting would silently get its default. Those of the former host do not matter.
-  const isShared = (what: string): boolean =>
-    result.rows.some(({ key, shared }) => shared !== undefined && what.startsWith(`${key}:`))
-  const [error] = [...errors, ...result.mistakes.filter(({ what }) => isShared(what))]
+  // An invalid setting would silently get its default. Those of the former host only get a warning.
+  const isShared = (mistake: SettingsError): boolean =>
+    result.rows.some(({ key, shared }) => shared !== undefined && key === subjectOf(mistake))
+  const [error] = [...errors, ...result.mistakes.filter(isShared)]
   if (error === undefined) return result
   const advice = 'extract the settings with --settings-to DIR, and restore the data alone'
   throw invalid(`in the backup, ${error.where} ${error.what}; ${advice}`)

@@ -42,8 +42,8 @@ function SettingsPanel() {
 function List({ settings }: SettingsResponse) {
   const texts = settingsTexts()
   const search = (currentRoute.value.query.get('search') ?? '').trim().toLowerCase()
-  const matching = settings.filter(({ name, currentName = '', value }) =>
-    `${name} ${currentName} ${value}`.toLowerCase().includes(search),
+  const matching = settings.filter(({ name, value }) =>
+    `${name} ${value}`.toLowerCase().includes(search),
   )
   // List explicitly configured settings first.
   const rows = matching.toSorted((a, b) => Number(a.from === DEFAULT) - Number(b.from === DEFAULT))
@@ -55,10 +55,10 @@ function List({ settings }: SettingsResponse) {
           caption={texts.title}
           heads={[texts.name, texts.value, [texts.source, 'narrow']]}
         >
-          {rows.map(({ name, currentName = name, value, from }) => (
+          {rows.map(({ name, value, from }) => (
             <tr key={name}>
               <td class="setting mono">
-                {currentName.split(/(?<=[._])/).map((part) => (
+                {name.split(/(?<=[._])/).map((part) => (
                   <>
                     {part}
                     <wbr />

@@ -25,6 +25,7 @@ import { packBundle, type SharedBundle } from '../../../../src/app/settings/shar
 import { BUNDLE_PATH } from '../../../../src/core/store/backup-files.ts'
 import { newTempDir } from '../../../contracts/temp-dir.ts'
 import { freePort } from '../../../support/free-port.ts'
+import { runCairn } from '../../../support/server.ts'
 
 const NAME = 'cairn-2026-12-01T03-17-00Z.backup'
 const MEMBER = {
@@ -263,4 +264,51 @@ test("the environment may name a member's only data directory, as in the contain
   expect(parse('restore', NAME)).toMatchObject({ memberDataDir: env.CAIRN_SERVER_DATA_DIR })
   mkdirSync(join(dir, 'data'))
   expect(parse('restore', NAME)).toMatchObject({ memberDataDir: join(dir, 'data') })
+})
+
+test('the old keys of a backup give their values to the current keys', async () => {
+  const toml = 'access.login_life = "5m"\n[bridge.old]\nurl = "a"\ntake = ["orders"]'
+  const values = {
+    'access.login_life': '"5m"',
+    'bridge.old.url': '"a"',
+    'bridge.old.take': '["orders"]',
+  }
+  const expected = { access: { loginMs: 300_000 }, bridge: [{ take: ['orders'] }] }
+  const [fromFiles, fromSchedule] = [bareHost(), bareHost()]
+  expect(await fromFiles.restore(await backupOf({ 'cairn.toml': toml }))).toContain(
+    'cairn.toml:1:1 access.login_life: is an old key; rename it to access.token_ttl',
+  )
+  await fromSchedule.restore(await scheduledBackupOf({ values }))
+  for (const host of [fromFiles, fromSchedule]) {
+    expect(host.load()).toMatchObject({ settings: expected, warnings: [] })
+  }
+})
+
+test('an invalid value under an old key stops the restore, like one under the current key', async () => {
+  const backup = await backupOf({ 'cairn.toml': 'access.login_life = "soon"' })
+  await expect(bareHost().restore(backup)).rejects.toThrow('access.login_life: ')
+})
+
+test("an invalid value of the former host's own setting is named", async () => {
+  const backup = await backupOf({ 'cairn.toml': 'log.level = "loud"' })
+  expect(await bareHost().restore(backup)).toMatch(/warning: in the backup, .* log\.level: /)
+})
+
+test.each([
+  ['files', () => backupOf({ 'cairn.toml': 'dns.ttl = "7s"\ndns.novel = 1\nlog.novel = 2' })],
+  [
+    'schedule',
+    () =>
+      scheduledBackupOf({
+        values: { 'dns.ttl': '"7s"', 'dns.novel': '1' },
+        unshared: { 'log.novel': '2' },
+      }),
+  ],
+])('a restore from %s names unknown keys, restores the rest and exits with 1', async (_, make) => {
+  const { dir, load } = bareHost()
+  const config = `--config=${join(dir, 'cairn.toml')}`
+  const { code, stderr } = await runCairn(['restore', await make(), '--with-settings', config])
+  expect([code, stderr]).toEqual([1, expect.stringContaining('know: dns.novel, log.novel;')])
+  expect(load().rows.find(({ key }) => key === 'dns.ttl')?.formatted).toBe('"7s"')
+  expect(readdirSync(join(dir, 'data'))).not.toEqual([])
 })

@@ -21,7 +21,6 @@ function run(toml: string, argv: readonly string[] = [], env: Env = {}): Command
 function serve(...input: Parameters<typeof run>): Extract<Command, { kind: 'serve' }> {
   const command = run(...input)
   if (command.kind !== 'serve') throw new Error(JSON.stringify(command))
-  expect(command.warnings).toEqual([])
   return command
 }
 
@@ -46,9 +45,16 @@ describe.each([
   const variable = (key: string): Env => ({ [envAndFlagOf(key).env]: value })
 
   test.each([former, current])('%s works in the file, as a flag and as a variable', (key) => {
-    expect(serve(line(key)).settings).toMatchObject(expected)
-    expect(serve('', [flag(key)]).settings).toMatchObject(expected)
-    expect(serve('', [], variable(key)).settings).toMatchObject(expected)
+    const expectedWarnings =
+      key === former ? [`${former}: is an old key; rename it to ${current}`] : []
+    for (const { settings, warnings } of [
+      serve(line(key)),
+      serve('', [flag(key)]),
+      serve('', [], variable(key)),
+    ]) {
+      expect(settings).toMatchObject(expected)
+      expect(warnings.map(({ what }) => what)).toEqual(expectedWarnings)
+    }
   })
 
   test('both names in one source are an error', () => {
@@ -62,10 +68,16 @@ describe.each([
     }
   })
 
-  test('--print-config shows the new name', () => {
-    const text = textOf(run(line(former), ['--print-config']))
+  test('cairn settings shows the new name, and the old one only in a comment', () => {
+    const text = textOf(run(line(former), ['settings']))
     expect(text).toContain(line(current).trim())
-    expect(text).not.toContain(former)
+    expect(text.replaceAll(/^#.*/gm, '')).not.toContain(former)
+  })
+
+  test('members compare the same key and value, whichever name their files use', () => {
+    const sharedOf = (key: string): unknown =>
+      serve(line(key)).rows.map((row) => [row.key, row.formatted, row.shared])
+    expect(sharedOf(former)).toEqual(sharedOf(current))
   })
 })
 
@@ -91,6 +103,15 @@ test.each([
   expect(serve(BRIDGE, [], env).settings.bridge).toMatchObject(expected)
 })
 
+test("the warning about a bridge's old key has the bridge's name", () => {
+  expect(serve(`${BRIDGE}take = ["a"]`).warnings).toEqual([
+    {
+      where: 'cairn.toml:3:1',
+      what: 'bridge.old.take: is an old key; rename it to bridge.old.import',
+    },
+  ])
+})
+
 test('a bridge with both names gets an error that locates both', () => {
   expect(textOf(run(`${BRIDGE}give = ["a"]\nexport = ["b"]`))).toContain(
     'cairn.toml:3:8 bridge.old.give: is the old name of bridge.old.export, ' +
@@ -107,14 +128,14 @@ test('old names are never suggested', () => {
   expect(textOf(run('', ['--access.login-lif=20s']))).not.toContain('login-life')
 })
 
-test('a reload ignores a change of name, and logs a change of value under the old key', async () => {
+test('a reload ignores a change of name, and logs a change of value under the new key', async () => {
   const changes: unknown[] = []
   let toml = `${BRIDGE}export = ["a"]`
   const reloader = new Reloader({
     rows: serve(`${BRIDGE}give = ["a"]`).rows,
     log: {
       event: (_level, name, fields) => {
-        if (name !== 'reloaded') changes.push(fields)
+        if (name === 'setting_changed') changes.push(fields)
       },
       setLevel: () => {},
     },
@@ -126,5 +147,5 @@ test('a reload ignores a change of name, and logs a change of value under the ol
   expect(changes).toEqual([])
   toml = `${BRIDGE}export = ["b"]`
   await reloader.reload()
-  expect(changes).toEqual([{ key: 'bridge.old.give', running: '["a"]', wanted: '["b"]' }])
+  expect(changes).toEqual([{ key: 'bridge.old.export', running: '["a"]', wanted: '["b"]' }])
 })

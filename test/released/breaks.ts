@@ -35,7 +35,29 @@ interface Break extends Partial<BrokenParts> {
   readonly upgradeStep: string
 }
 
-export const BREAKS: readonly Break[] = []
+export const BREAKS: readonly Break[] = [
+  {
+    upgradeStep: '| `cairn server --print-config` | `cairn settings` |',
+    commands: ['--print-config'],
+  },
+  {
+    upgradeStep: '| The field `currentName` of GET `/cairn/v1/settings` | `name` |',
+    responseFields: ['GET /cairn/v1/settings settings[].currentName'],
+  },
+  {
+    upgradeStep: '`cairn_tls_certificate_expiry_timestamp_seconds{setting="cluster.cert"}`',
+    metrics: ['cairn_peer_certificate_expiry_timestamp_seconds'],
+  },
+  {
+    upgradeStep: 'They were always 0, so remove them from your queries.',
+    metrics: [
+      'cairn_dns_forward_queued',
+      'cairn_dns_journal_bytes',
+      'cairn_dns_journal_entries',
+      'cairn_dns_stranger_cut_total',
+    ],
+  },
+]
 
 /** Lists the parts of one kind of fixture that the breaks name. */
 export function listBroken<Kind extends keyof BrokenParts>(

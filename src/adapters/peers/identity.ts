@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto'
 import type { PeerCertificate, SecureContextOptions } from 'node:tls'
 import { parseMemberName, type MemberName } from '../../core/cluster/ids.ts'
 import { CairnError } from '../../kernel/errors.ts'

@@ -19,20 +19,3 @@ export function decodeText(bytes: Uint8Array, charsets: readonly string[]): stri
   }
   return undefined
 }
-
-/** Length up to which a loop is faster than encoding. */
-const LOOP_LENGTH_MAX = 1_024
-
-/** Returns a string's size in UTF-8 bytes. A lone surrogate counts as U+FFFD, which replaces it. */
-export function utf8Length(text: string): number {
-  if (text.length > LOOP_LENGTH_MAX) return new TextEncoder().encode(text).length
-  let bytes = text.length
-  for (let i = 0; i < text.length; i++) {
-    const unit = text.charCodeAt(i)
-    if (unit < 0x80) continue
-    bytes += unit < 0x800 ? 1 : 2
-    // The second half of a pair is already counted.
-    if (unit >= 0xd800 && (text.codePointAt(i) ?? 0) > 0xffff) i++
-  }
-  return bytes
-}

@@ -314,6 +314,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   '@codemirror/search': 'src/console/',
   '@codemirror/state': 'src/console/',
   '@codemirror/view': 'src/console/',
+  '@exodus/bytes': ['src/adapters/dns/zone-text.ts', 'src/app/cli/read-text.ts', 'src/console/'],
   '@lezer/highlight': 'src/console/',
   '@peculiar/x509': 'src/adapters/certificates/',
   '@preact/signals': 'src/console/',
@@ -337,6 +338,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   'reflect-metadata': 'src/adapters/certificates/',
   'smol-toml': ['src/app/settings', 'src/adapters/config-syntax/'],
   ssh2: 'src/adapters/ssh/',
+  'toml-eslint-parser': 'src/app/settings/toml-positions.ts',
   yaml: ['src/adapters/config-archive/', 'src/adapters/config-syntax/'],
   yauzl: 'src/adapters/config-archive/',
 }

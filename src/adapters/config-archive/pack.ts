@@ -1,4 +1,5 @@
-import { Readable } from 'node:stream'
+import type { Readable } from 'node:stream'
+import { createZipArchive, ZipEntry } from 'node:zlib'
 import type { ExportedConfig } from '../../core/config/exported-config.ts'
 import {
   encodeEntryName,
@@ -6,7 +7,6 @@ import {
   LEGACY_METADATA_FILE,
   legacyAppKeyOf,
 } from './entry-names.ts'
-import { writeZip, type ZipEntry } from './zip-writer.ts'
 
 type Configs = Iterable<ExportedConfig> | AsyncIterable<ExportedConfig>
 
@@ -15,18 +15,22 @@ type Configs = Iterable<ExportedConfig> | AsyncIterable<ExportedConfig>
  * `isLegacy` selects the metadata format of Nacos 1.
  */
 export function packConfigs(configs: Configs, isLegacy: boolean = false): Readable {
-  return Readable.from(writeZip(zipEntries(configs, isLegacy)), { objectMode: false })
+  return createZipArchive(zipEntries(configs, isLegacy))
 }
 
 async function* zipEntries(configs: Configs, old: boolean): AsyncGenerator<ZipEntry> {
   const items: string[] = []
   for await (const config of configs) {
     items.push(old ? formatLegacyMetadata(config) : formatMetadata(config))
-    yield { name: encodeEntryName(config), text: config.content }
+    yield entryOf(encodeEntryName(config), config.content)
   }
   const list = items.join('')
-  if (old) yield { name: LEGACY_METADATA_FILE, text: list }
-  else yield { name: METADATA_FILE, text: list === '' ? 'metadata: []\n' : `metadata:\n${list}` }
+  if (old) yield entryOf(LEGACY_METADATA_FILE, list)
+  else yield entryOf(METADATA_FILE, list === '' ? 'metadata: []\n' : `metadata:\n${list}`)
+}
+
+function entryOf(name: string, text: string): Promise<ZipEntry> {
+  return ZipEntry.create(name, Buffer.from(text))
 }
 
 /**

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { CairnError } from '../../kernel/errors.ts'
 
 /** Maximum size of a zone file, far above any hand-maintained zone. */
@@ -9,9 +10,8 @@ export const FILE_BYTES_MAX: number = 256 * 1024 * 1024
  * are preserved as `\DDD` escapes.
  */
 export function decodeZoneText(bytes: Buffer): string {
-  if (isUtf8(bytes)) return bytes.toString('utf8')
   // PowerShell writes UTF-16 by default.
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return bytes.toString('utf16le')
+  if (isUtf8(bytes) || getBOMEncoding(bytes)?.startsWith('utf-16')) return legacyHookDecode(bytes)
   const beyondAscii = bytes.reduce((count, byte) => count + (byte >> 7), 0)
   if (bytes.length + 3 * beyondAscii > FILE_BYTES_MAX) {
     throw new CairnError(

@@ -40,6 +40,8 @@ export type CertificateExpiries = Readonly<Record<string, number>>
  */
 const CERTIFICATE = /-----BEGIN [A-Z\d ]*CERTIFICATE-----[^-]*(?:-----END [A-Z\d ]*-----)?/g
 
+const CONVERSION_ADVICE = 'if the file is DER, PFX, P7B or UTF-16, convert it to PEM first'
+
 type TextReader = (path: string, encoding: 'utf8') => string
 
 /** Reads a certificate chain and its key. Throws `invalid_argument` if TLS cannot use them. */
@@ -129,7 +131,7 @@ function parseCertificates(file: PemFile, pem: string): Certificates {
   }
   const [first, ...rest] = parsed
   if (first === undefined)
-    throw invalid(defect ?? `${label(file)} has no PEM certificate${adviseConversion(pem, 'x509')}`)
+    throw invalid(defect ?? `${label(file)} has no PEM certificate; ${CONVERSION_ADVICE}`)
   return { pem, certificates: [first, ...rest], defect }
 }
 
@@ -139,30 +141,7 @@ function parseKey(file: PemFile, pem: string): KeyObject {
   } catch (cause) {
     const message = pem.includes('ENCRYPTED')
       ? `${label(file)} is encrypted; remove the passphrase with \`openssl pkey\``
-      : `${label(file)} has no complete PEM private key${adviseConversion(pem, 'pkey')}`
+      : `${label(file)} has no complete PEM private key; ${CONVERSION_ADVICE}`
     throw new CairnError('invalid_argument', message, { cause })
   }
-}
-
-/** Returns the end of a message that says how to convert a file of another format, or ''. */
-function adviseConversion(text: string, tool: 'x509' | 'pkey'): string {
-  const [format, command] = identifyFormat(text, tool) ?? []
-  return format === undefined ? '' : `; convert it from ${format} with \`${command} > NEW.pem\``
-}
-
-/** Recognizes a format by the bytes that survive decoding as UTF-8. */
-function identifyFormat(
-  text: string,
-  tool: 'x509' | 'pkey',
-): readonly [format: string, command: string] | undefined {
-  const pkcs7 = 'openssl pkcs7 -print_certs -in FILE'
-  if (text.includes('-\0-\0-\0')) return ['UTF-16', 'iconv -f UTF-16 -t UTF-8 FILE']
-  if (text.includes('-----BEGIN PKCS7')) return ['P7B', pkcs7]
-  // An ASN.1 SEQUENCE. Its first element is the version 3 in PKCS #12, and an OID in PKCS #7.
-  if (!text.startsWith('0') || !text.includes('\uFFFD')) return undefined
-  const beginsWith = (element: string): boolean => text.slice(0, 8).includes(element)
-  if (beginsWith('\u0002\u0001\u0003'))
-    return ['PFX', `openssl pkcs12 ${tool === 'x509' ? '-nokeys' : '-nocerts -nodes'} -in FILE`]
-  if (beginsWith('\u0006\t*')) return ['P7B', `${pkcs7} -inform DER`]
-  return ['DER', `openssl ${tool} -inform DER -in FILE`]
 }

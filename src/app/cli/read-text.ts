@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { decodeZoneText } from '../../adapters/dns/zone-text.ts'
 import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import type { SettingsError } from '../settings/toml.ts'
@@ -14,8 +15,9 @@ export function describeReadError(error: unknown): string {
 }
 
 /**
- * Reads UTF-8 or UTF-16 text, without a byte order mark and with `\n` as the line ending. With
- * `escapesOthers`, the non-ASCII bytes of another encoding become `\DDD`, as in a zone file.
+ * Reads a file in UTF-8, or in UTF-16 with a byte order mark. Returns its text without that mark,
+ * and with `\n` as the line ending. With `escapesOthers`, the non-ASCII bytes of another encoding
+ * become `\DDD`, as in a zone file.
  */
 export function readText(
   path: string,
@@ -35,11 +37,10 @@ export function readText(
       what: "this is BIND's raw format; convert it: named-compilezone -f raw -j -o - ZONE FILE",
     }
   }
-  const encoding = encodingOf(bytes)
-  if (escapesOthers && encoding === 'utf-8' && !isUtf8(bytes))
-    bytes = Buffer.from(decodeZoneText(bytes))
-  const text = new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n')
-  const invalidAt = text.search(encoding === 'utf-8' && isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/)
+  const decoded = escapesOthers ? decodeZoneText(bytes) : legacyHookDecode(bytes)
+  const text = decoded.replaceAll(/\r\n?/g, '\n')
+  // The decoder turns invalid bytes into U+FFFD. UTF-16 without a byte order mark shows as NULs.
+  const invalidAt = text.search(isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/)
   if (invalidAt < 0) return text
   const lines = text.slice(0, invalidAt).split('\n')
   const where = `${path}:${lines.length}:${(lines.at(-1)?.length ?? 0) + 1}`
@@ -62,10 +63,4 @@ function readUpTo(path: string, bytesMax: number): Buffer | undefined {
   } finally {
     closeSync(fd)
   }
-}
-
-/** Without a byte order mark, UTF-16 shows in the zero byte of the first ASCII character. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || second === 0) return 'utf-16le'
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
 }

@@ -1,4 +1,4 @@
-import { partitionPoint } from '../../kernel/binary-search.ts'
+import { ParseError, parseTOML, type AST } from 'toml-eslint-parser'
 
 /** The 1-based line and column of a TOML key and of the start of its value. */
 interface KeyPosition {
@@ -19,14 +19,28 @@ export interface Span {
  */
 export type KeyPositions = ReadonlyMap<string, KeyPosition>
 
+/** A table header, a key with its value, or an item of a list. */
+interface Entry {
+  /** The keys that lead to the entry. A number is an index in a list. */
+  readonly path: readonly (string | number)[]
+  readonly key: AST.TOMLNode
+  /** A header has no value of its own, so this is its key too. */
+  readonly value: AST.TOMLNode
+}
+
 /**
- * Finds the positions of the keys in TOML text that the parser has already accepted. It recognizes
- * only the delimiters and does not validate syntax. Invalid text ends the scan early without an
- * error. If `isIndexed` is true, paths include list indexes, as in `hosts.0.name`, and a table
- * without a header has the position of its first key.
+ * Finds the positions of the keys in TOML text. Invalid text has none. If `isIndexed` is true,
+ * paths include list indexes, as in `hosts.0.name`, and a table without a header has the position
+ * of its first key.
  */
 export function locateTomlKeys(text: string, isIndexed: boolean = false): KeyPositions {
-  return new Locator(text, isIndexed).run().places
+  const places = new Map<string, KeyPosition>()
+  for (const { path, key, value } of listEntries(text)) {
+    const position = { ...startOf(key), value: startOf(value) }
+    const names = isIndexed ? path.map((_, i) => path.slice(0, i + 1).join('.')) : [nameOf(path)]
+    for (const name of names) places.getOrInsert(name, position)
+  }
+  return places
 }
 
 /**
@@ -34,156 +48,57 @@ export function locateTomlKeys(text: string, isIndexed: boolean = false): KeyPos
  * For a table header such as `[dns]`, both offsets point to the end of the header's line.
  */
 export function locateValues(text: string): ReadonlyMap<string, Span> {
-  return new Locator(text, false).run().spans
+  const spans = new Map<string, Span>()
+  for (const { path, value } of listEntries(text)) {
+    const [from, to] = value.range
+    if (value.type === 'TOMLKey') {
+      const lineEnd = to + text.slice(to).search(/\r?\n|$/)
+      spans.getOrInsert(nameOf(path), { from: lineEnd, to: lineEnd })
+    } else spans.getOrInsert(nameOf(path), { from, to })
+  }
+  return spans
 }
 
-class Locator {
-  readonly #text: string
-  readonly places = new Map<string, KeyPosition>()
-  readonly spans = new Map<string, Span>()
-  readonly #lineStarts: readonly number[]
-  readonly #isIndexed: boolean
-  /** The index of the latest `[[a.b]]` table, by path. */
-  readonly #lastIndexes = new Map<string, number>()
-  #offset = 0
+function nameOf(path: Entry['path']): string {
+  return path.filter((part) => typeof part === 'string').join('.')
+}
 
-  constructor(text: string, isIndexed: boolean) {
-    this.#isIndexed = isIndexed
-    this.#text = text
-    this.#lineStarts = [0, ...[...text.matchAll(/\n/g)].map(({ index }) => index + 1)]
+function startOf({ loc: { start } }: AST.TOMLNode): KeyPosition['value'] {
+  return { line: start.line, column: start.column + 1 }
+}
+
+/** Yields the entries of TOML text in their order, each before the entries within it. */
+function* listEntries(text: string): Iterable<Entry> {
+  let program: AST.TOMLProgram
+  try {
+    // The parser rejects a byte order mark. A space in its place keeps the offsets.
+    program = parseTOML(text.replace(/^\uFEFF/, ' '))
+  } catch (error) {
+    if (error instanceof ParseError) return
+    throw error
   }
-
-  run(): this {
-    let section: readonly string[] = []
-    for (
-      this.#skip(/[\s]|#[^\n]*/y);
-      this.#offset < this.#text.length;
-      this.#skip(/[\s]|#[^\n]*/y)
-    ) {
-      const before = this.#offset
-      if (this.#text[this.#offset] === '[') section = this.#header()
-      else this.#pair(section)
-      if (this.#offset === before) break
+  for (const node of program.body[0].body) {
+    if (node.type === 'TOMLKeyValue') yield* listPairs([], [node])
+    else {
+      yield { path: node.resolvedKey, key: node.key, value: node.key }
+      yield* listPairs(node.resolvedKey, node.body)
     }
-    return this
-  }
-
-  /** Scans a table header, `[a.b]` or `[[a.b]]`, and returns its path. */
-  #header(): readonly string[] {
-    const isItem = this.#text.startsWith('[[', this.#offset)
-    this.#skip(/[[ \t]/y)
-    const start = this.#offset
-    const path = this.#isIndexed ? this.#withIndexes(this.#key(), isItem) : this.#key()
-    this.#skip(/[\] \t]/y)
-    this.#recordPosition(path, start, start)
-    this.#skip(/[^\n]/y)
-    this.#recordSpan(path, this.#offset)
-    return path
-  }
-
-  /** Inserts the current index after each key of a header that names a list of tables. */
-  #withIndexes(keys: readonly string[], isItem: boolean): readonly string[] {
-    const path: string[] = []
-    for (const [at, key] of keys.entries()) {
-      path.push(key)
-      const name = path.join('.')
-      const isNext = isItem && at === keys.length - 1
-      if (isNext) this.#lastIndexes.set(name, (this.#lastIndexes.get(name) ?? -1) + 1)
-      if (this.#lastIndexes.has(name)) path.push(String(this.#lastIndexes.get(name)))
-    }
-    return path
-  }
-
-  /** Scans an `a.b = value` pair in a table or an inline table. */
-  #pair(section: readonly string[]): void {
-    const start = this.#offset
-    const path = [...section, ...this.#key()]
-    this.#skip(/[= \t]/y)
-    this.#recordPosition(path, start, this.#offset)
-    const from = this.#offset
-    this.#value(path)
-    this.#recordSpan(path, from)
-  }
-
-  #key(): readonly string[] {
-    const parts: string[] = []
-    for (;;) {
-      const part = this.#consume(/"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[\w-]+/y)
-      if (part === undefined) return parts
-      parts.push(unquote(part))
-      if (this.#consume(/[ \t]*\.[ \t]*/y) === undefined) return parts
-    }
-  }
-
-  #value(path: readonly string[]): void {
-    const opener = this.#text[this.#offset]
-    let index = 0
-    if (opener === '[') this.#bracketed(']', () => this.#item(path, index++))
-    else if (opener === '{') this.#bracketed('}', () => this.#pair(path))
-    else
-      this.#consume(
-        /"""(?:[^\\]|\\[^])*?"{3,5}|'''[^]*?'{3,5}|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^,\]}#\n]+/y,
-      )
-  }
-
-  #item(list: readonly string[], index: number): void {
-    const path = this.#isIndexed ? [...list, String(index)] : list
-    this.#recordPosition(path, this.#offset, this.#offset)
-    this.#value(path)
-  }
-
-  #bracketed(closer: string, part: () => void): void {
-    this.#offset++
-    for (;;) {
-      this.#skip(/[\s,]|#[^\n]*/y)
-      const before = this.#offset
-      if (this.#text[this.#offset] === closer) {
-        this.#offset++
-        return
-      }
-      part()
-      if (this.#offset === before) return
-    }
-  }
-
-  #recordPosition(path: readonly string[], key: number, value: number): void {
-    const name = path.join('.')
-    if (this.places.has(name)) return
-    if (this.#isIndexed && path.length > 1) this.#recordPosition(path.slice(0, -1), key, value)
-    this.places.set(name, { ...this.#position(key), value: this.#position(value) })
-  }
-
-  #recordSpan(path: readonly string[], from: number): void {
-    const name = path.join('.')
-    const to = from + this.#text.slice(from, this.#offset).trimEnd().length
-    if (!this.spans.has(name)) this.spans.set(name, { from, to })
-  }
-
-  #position(offset: number): { readonly line: number; readonly column: number } {
-    const line = partitionPoint(this.#lineStarts, (start) => start <= offset) - 1
-    return { line: line + 1, column: offset - (this.#lineStarts[line] ?? 0) + 1 }
-  }
-
-  #skip(pattern: RegExp): void {
-    while (this.#consume(pattern) !== undefined);
-  }
-
-  /**
-   * Consumes and returns the match of a sticky pattern at the current offset, or returns undefined.
-   */
-  #consume(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#offset
-    const match = pattern.exec(this.#text)?.[0]
-    if (match !== undefined) this.#offset += match.length
-    return match
   }
 }
 
-/**
- * Removes the quotes from a TOML key. A key with escapes is left as written, because it cannot be a
- * valid setting and only its position matters.
- */
-function unquote(part: string): string {
-  const isPlain = part.startsWith("'") || (part.startsWith('"') && !part.includes('\\'))
-  return isPlain ? part.slice(1, -1) : part
+function* listPairs(table: Entry['path'], pairs: readonly AST.TOMLKeyValue[]): Iterable<Entry> {
+  for (const { key, value } of pairs) {
+    const names = key.keys.map((part) => (part.type === 'TOMLBare' ? part.name : part.value))
+    yield* listNested({ path: [...table, ...names], key, value })
+  }
+}
+
+function* listNested(entry: Entry): Iterable<Entry> {
+  const { path, value } = entry
+  yield entry
+  if (value.type === 'TOMLInlineTable') yield* listPairs(path, value.body)
+  if (value.type !== 'TOMLArray') return
+  for (const [index, item] of value.elements.entries()) {
+    yield* listNested({ path: [...path, index], key: item, value: item })
+  }
 }

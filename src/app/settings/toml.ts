@@ -54,36 +54,15 @@ export function parseToml(
     if (!(error instanceof TomlError)) throw error
     const [first = ''] = error.message.split('\n')
     const line = text.split('\n')[error.line - 1] ?? ''
-    const lookalike = findLookalike(line, error.column)
-    if (lookalike !== undefined) {
-      return { where: `${path}:${error.line}:${lookalike.column}`, what: lookalike.what }
-    }
-    const what = quotingAdvice(line) ?? first.replace('Invalid TOML document: ', '')
+    const message = quotingAdvice(line) ?? first.replace('Invalid TOML document: ', '')
+    const what = /\P{ASCII}/u.test(line) ? `${message}; ${LOOKALIKE_ADVICE}` : message
     return { where: `${path}:${error.line}:${error.column}`, what }
   }
 }
 
-/** Characters that word processors and input methods substitute for TOML's punctuation. */
-const LOOKALIKES: readonly (readonly [pattern: RegExp, what: string])[] = [
-  [/[\u2018-\u201F]/, 'typographic quote; use the straight quote " and turn off smart quotes'],
-  [/[\u00A0\u200B\u202F\u3000\uFEFF]/, 'non-breaking or invisible space; use an ordinary space'],
-  [/[\uFF01-\uFF5E]/, 'full-width character; use its ASCII form'],
-]
-
-/** Finds a substituted character outside the complete strings and the comment of a line. */
-function findLookalike(
-  line: string,
-  errorColumn: number,
-): { readonly column: number; readonly what: string } | undefined {
-  const syntax = line.replaceAll(/"[^"]*"|'[^']*'|#.*/g, (text) => ' '.repeat(text.length))
-  for (const text of [syntax, line.slice(0, errorColumn - 1).replace(/[^\u2018-\u201F]/g, ' ')]) {
-    for (const [pattern, what] of LOOKALIKES) {
-      const at = text.search(pattern)
-      if (at >= 0) return { column: at + 1, what }
-    }
-  }
-  return undefined
-}
+/** Word processors and input methods substitute similar characters for TOML's punctuation. */
+const LOOKALIKE_ADVICE =
+  'check the line for typographic quotes, full-width punctuation and non-breaking spaces'
 
 /**
  * Returns true for an address, duration, size, time or keyword, which TOML accepts only in quotes.

@@ -165,16 +165,13 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
   })
 
   test.each([
-    ['DER', 'openssl x509 -in own -outform DER', ''],
-    ['PFX', 'openssl pkcs12 -export -in own -inkey own.key -passout pass:', '-passin pass:'],
-    ['P7B', 'openssl crl2pkcs7 -nocrl -certfile own', ''],
-    ['P7B', 'openssl crl2pkcs7 -nocrl -certfile own -outform DER', ''],
-    ['UTF-16', 'iconv -t UTF-16 own', ''],
-  ])('in %s names a conversion that works (row %#)', async (format, command, flags) => {
-    const error = await renew(command, 'own.key').catch(String)
-    expect(error).toContain(`from ${format} with`)
-    run(`cp chain FILE; ${error.split('`')[1]} ${flags}`)
-    expect(await renew('cat NEW.pem', 'own.key')).toContain('Installed')
+    ['DER', 'openssl x509 -in own -outform DER'],
+    ['PFX', 'openssl pkcs12 -export -in own -inkey own.key -passout pass:'],
+    ['P7B', 'openssl crl2pkcs7 -nocrl -certfile own'],
+    ['binary P7B', 'openssl crl2pkcs7 -nocrl -certfile own -outform DER'],
+    ['UTF-16', 'iconv -t UTF-16 own'],
+  ])('in %s is refused, with the advice to convert it', async (_format, command) => {
+    await expect(renew(command, 'own.key')).rejects.toThrow('convert it to PEM')
   })
 
   test('without a line end between two certificates says so', async () => {

@@ -40,6 +40,11 @@ test('text inside strings is not treated as a key', () => {
   ])
 })
 
+test('a byte order mark and Windows line ends do not hide a key', () => {
+  const places = locateTomlKeys('\uFEFF[dns]\r\nport = 1\r\n')
+  expect(places.get('dns.port')).toEqual({ line: 2, column: 1, value: { line: 2, column: 8 } })
+})
+
 test('terminates on any input', () => {
   const piece = constantFrom('[', ']', '{', '}', '"', "'", '"""', '=', '.', '\n', '#', ',', 'a')
   const noise = oneof(

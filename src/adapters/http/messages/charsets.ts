@@ -50,7 +50,11 @@ export function acceptedCharset(headers: IncomingHttpHeaders): string | undefine
   return charset?.startsWith('utf-') === true ? undefined : charset
 }
 
-/** Returns the byte order of UTF-16 text with a byte order mark or a declared charset. */
+/**
+ * Returns the byte order of UTF-16 text with a byte order mark or a declared charset. Windows
+ * PowerShell saves files as UTF-16 with a mark, and `Invoke-RestMethod -InFile` sends their bytes
+ * without declaring a charset.
+ */
 export function utf16CharsetOf(bytes: Buffer, declared: string | undefined): string | undefined {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'

@@ -1,3 +1,4 @@
+import { legacyHookDecode } from '@exodus/bytes/encoding-browser.js'
 import { useState } from 'preact/hooks'
 import type { RecordImportResponse } from '../../../api/records.ts'
 import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
@@ -30,7 +31,7 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
   }
   const choose = async (file: File | undefined): Promise<void> => {
     if (file === undefined) return
-    const content = decode(new Uint8Array(await file.arrayBuffer()))
+    const content = legacyHookDecode(new Uint8Array(await file.arrayBuffer()))
     const origin = /^([\w-]+(?:\.[\w-]+)*)\.(?:zone|dns)$/.exec(file.name)?.[1] ?? ''
     setInput((current) => ({ ...current, content, origin }))
   }
@@ -105,10 +106,4 @@ function Preview({ changed, changes, counts, skippedLines, notes }: RecordImport
       )}
     </div>
   )
-}
-
-/** PowerShell and Notepad can save UTF-16. */
-function decode(bytes: Uint8Array): string {
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8'
-  return new TextDecoder(encoding).decode(bytes)
 }

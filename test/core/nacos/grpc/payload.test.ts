@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { decodePayload, encodePayloadFrame } from '../../../../src/core/nacos/grpc/payload.ts'
-import { utf8Length } from '../../../../src/kernel/charsets.ts'
 
 test('types and addresses decode correctly although they share slots of the cache', () => {
   const names = [...Array.from({ length: 3_000 }, (_, n) => `n${n}`), '', 'é😀', 'x'.repeat(99)]
@@ -19,8 +18,3 @@ test('only the requested headers are decoded, in any case', () => {
   ])
   expect(decodePayload(bytes).headers.size).toBe(2)
 })
-
-test.each(['', 'aé', '中', '😀a', '\uD800a', '\uDC00\uD800', '\uFFFF', 'é'.repeat(2_000)])(
-  'the UTF-8 length of text %# is that of its encoding',
-  (text) => expect(utf8Length(text)).toBe(Buffer.byteLength(text)),
-)

@@ -12,8 +12,8 @@ import { RELEASES } from './releases.ts'
 
 const RANDOM_SCENARIOS = 120
 const BLOCK = /(?:<!-- test:file name="([^"]+)" -->\s*)?^```(toml|sh)\n([\s\S]*?)^```$/gm
-const COMMAND =
-  /^(?:\.\/)?cairn ((?:apply|register|instance|service (?:add|set|delete)|canary|export) [^#|>\n]*)/gm
+const VERBS = 'apply|register|instance|service (?:add|set|delete)|canary|export'
+const COMMAND = new RegExp(String.raw`^(?:\./)?cairn ((?:${VERBS}) [^#|>\n]*)`, 'gm')
 const SELECTOR = /`((?:\*|[\w.]+=[^\s`]+))`/g
 
 /** Returns a page's service files and service commands, and its selectors if it is about routing. */

@@ -19,3 +19,9 @@ export function decodeText(bytes: Uint8Array, charsets: readonly string[]): stri
   }
   return undefined
 }
+
+/** Returns a string's size in UTF-8 bytes. A lone surrogate counts as U+FFFD, which replaces it. */
+export function utf8Length(text: string): number {
+  // oxlint-disable-next-line no-restricted-globals
+  return Buffer.byteLength(text)
+}

@@ -7,7 +7,7 @@ const LINE_CHARS_MAX = 100
 
 /** Checks that `kernel`, `core` and `engine` use no globals for time, randomness or I/O. */
 export function checkGlobals(root: string): readonly string[] {
-  // `Buffer.byteLength` only counts, and unlike the rest of `Buffer` uses no shared pool of memory.
+  // `Buffer.byteLength` is allowed, because it only counts.
   const names = `(?!Buffer\\.byteLength\\b)(${IMPURE_GLOBALS.join('|')})`
   const word = new RegExp(String.raw`(?<![.\w$#])${names}\b(?!\??:)`, 'g')
   const random = /\b(Math\s*\.\s*random)\b/g

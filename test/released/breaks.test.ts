@@ -24,10 +24,12 @@ test('each break names a part of a fixture', () => {
 // The other tests compare whole lists. Requests and inputs are spread over several tests, none of
 // which would notice an entry that belongs to no test.
 test('each broken request and input is in a fixture', () => {
-  const requests = ['requests.txt', 'responses.txt']
-    .flatMap(readInterfaceLines)
-    .filter((request) => !listBroken('routes').includes(routeOf(request)))
-  expect(listBroken('requests').filter((request) => !requests.includes(request))).toEqual([])
+  const requests = new Set(
+    ['requests.txt', 'responses.txt']
+      .flatMap(readInterfaceLines)
+      .filter((request) => !listBroken('routes').includes(routeOf(request))),
+  )
+  expect(listBroken('requests').filter((request) => !requests.has(request))).toEqual([])
   const scenarios = readInterface('inputs.jsonl')
   const unknownInputs = listBroken('inputs').filter(
     (step) => !scenarios.includes(`{"title":"${step.replace(/, step \d+$/, '')}",`),

@@ -1,3 +1,4 @@
+import { utf8Length } from '../../kernel/charsets.ts'
 import type { EntryChange } from '../store/write.ts'
 import { readVersionId, formatVersionId, type VersionId } from './ids.ts'
 import { CONFIG_AGE_PREFIX, historyPrefix, configPath, contentKey } from './keys.ts'
@@ -37,8 +38,7 @@ const PAGE_BYTES = 4_096
 const LEVELS = 50
 
 export function toAgeIndexEntry({ id, ref, before, details }: ConfigHistoryEntry): AgeIndexEntry {
-  const bytes =
-    VERSION_BYTES + diskBytes(before?.bytes ?? 0) + Buffer.byteLength(details?.schema ?? '')
+  const bytes = VERSION_BYTES + diskBytes(before?.bytes ?? 0) + utf8Length(details?.schema ?? '')
   return { id, bytes, path: configPath(ref), replaced: before?.version }
 }
 

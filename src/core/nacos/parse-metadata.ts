@@ -1,3 +1,4 @@
+import { utf8Length } from '../../kernel/charsets.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { intern } from '../../kernel/intern.ts'
 import { NO_METADATA, type Metadata } from '../registry/instance.ts'
@@ -91,7 +92,7 @@ export function validateMetadata(metadata: Metadata, limits: MetadataLimits): Me
   let bytes = 0
   for (const [key, value] of metadata) {
     if (NEEDS_LONG_ESCAPE.test(key) || NEEDS_LONG_ESCAPE.test(value)) throw unprintable()
-    bytes += Buffer.byteLength(key) + Buffer.byteLength(value)
+    bytes += utf8Length(key) + utf8Length(value)
   }
   if (bytes > limits.bytesMax) throw tooLong(limits)
   return metadata

@@ -41,6 +41,7 @@ import {
 } from '../../core/config/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
+import { utf8Length } from '../../kernel/charsets.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import type { Rng } from '../../kernel/rng.ts'
@@ -395,7 +396,7 @@ export class ConfigStore {
     reportedUser: string,
   ): PublishResult {
     const author = grant.authorOf(reportedUser)
-    const bytes = Buffer.byteLength(publication.content)
+    const bytes = utf8Length(publication.content)
     this.#quota.checkLength(ref, bytes)
     const sums = { md5: md5(publication.content), bytes }
     let version: number | undefined

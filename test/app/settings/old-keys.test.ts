@@ -75,9 +75,10 @@ describe.each([
   })
 
   test('members compare the same key and value, whichever name their files use', () => {
-    const sharedOf = (key: string): unknown =>
-      serve(line(key)).rows.map((row) => [row.key, row.formatted, row.shared])
-    expect(sharedOf(former)).toEqual(sharedOf(current))
+    const [withOldKey, withNewKey] = [former, current].map((key) =>
+      serve(line(key)).rows.map((row) => [row.key, row.formatted, row.shared]),
+    )
+    expect(withOldKey).toEqual(withNewKey)
   })
 })
 

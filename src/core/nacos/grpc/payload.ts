@@ -1,6 +1,6 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { GRPC_FRAME_HEADER_BYTES } from '../../../kernel/grpc-framing.ts'
-import { decodeText } from '../../../kernel/charsets.ts'
+import { decodeText, utf8Length } from '../../../kernel/charsets.ts'
 
 /**
  * The single message type of Nacos' gRPC protocol. Protobuf field numbers: Payload { 2: Metadata {
@@ -71,9 +71,9 @@ export function encodePayloadFrame<Frame extends Writable>(
   const entries = headers === undefined ? NO_ENTRIES : measureHeaders(headers)
   let headersLength = 0
   for (const { length } of entries) headersLength += fieldLength(length)
-  const typeLength = Buffer.byteLength(type)
+  const typeLength = utf8Length(type)
   const bodyLength = allocator.byteLength(body) + followingBytes
-  const ipLength = Buffer.byteLength(clientIp)
+  const ipLength = utf8Length(clientIp)
   const metadataLength =
     fieldLength(typeLength) + headersLength + (ipLength === 0 ? 0 : fieldLength(ipLength))
   const anyLength = fieldLength(bodyLength)
@@ -104,11 +104,7 @@ export function encodePayloadFrame<Frame extends Writable>(
 
 function measureHeaders(headers: Readonly<Record<string, string>>): readonly HeaderEntry[] {
   return Object.entries(headers).map(([key, value]) => {
-    return {
-      key,
-      value,
-      length: fieldLength(Buffer.byteLength(key)) + fieldLength(Buffer.byteLength(value)),
-    }
+    return { key, value, length: fieldLength(utf8Length(key)) + fieldLength(utf8Length(value)) }
   })
 }
 

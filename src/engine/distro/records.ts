@@ -1,3 +1,38 @@
+/**
+ * Keeps this member's version of each ephemeral instance's record, and merges the peers' records.
+ *
+ * The registry has an instance's values. A `ReplicaRecord` has what Distro needs beside them: the
+ * version and stage of the last edit, the member that holds the client's connection, and a version
+ * for each *decision* of an operator, such as a drain. Decisions have versions of their own because
+ * a client can register again on a member that has not heard of a drain yet. That record is the
+ * newer one, but must not undo the drain. Versions come from a clock that follows the wall clock,
+ * and never falls behind a version that this member has seen (`makeVersion`, `catchUp`).
+ *
+ * Three local events change a record:
+ *
+ * - A request makes a new version, which is a tombstone if the instance is gone (`write`).
+ * - The end of a connection advances the stage, and keeps the version (`close`).
+ * - An expiry drops the record without a tombstone (`expire`). `ExpiredInstances` remembers its
+ *   decisions for a while, because a peer may still have the instance without them.
+ *
+ * A peer's record goes through these steps in `#merge`. The cases of `merge-record.ts` are only the
+ * third, so they are not the whole rule.
+ *
+ * 1. A record with a version or an age of over a century is corrupt, and is skipped.
+ * 2. If the record is newer, but this member has a later decision, the record is rewritten to
+ *    include that decision (`#withLocalDecisions`). A tombstone takes only the decisions' versions.
+ *    Nothing is added from a local copy that `StaleRecords` regards as old.
+ * 3. `mergeRecord` decides what becomes of the record and the instance.
+ * 4. If that discards a live update which has a later decision, the verdict is overruled: the local
+ *    record takes the decision, and is merged in place of the peer's (`#adoptDecisions`).
+ * 5. An instance that exceeds the cluster's quota is skipped. Otherwise the result is stored. It is
+ *    sent to the peers if step 3 asks for that, or if step 2 or 4 has made a new version.
+ *
+ * `accept` commits the changes of a message's records together, and only then applies the
+ * heartbeats that they carry (`applyHeartbeat`).
+ *
+ * The tests are in `test/engine/distro`, with steps 2 and 4 in `decisions.test.ts`.
+ */
 import {
   advanceVersions,
   hasDecision,

@@ -81,6 +81,16 @@ test('failed reads move the connections only if they go on for 10 s', async () =
   expect(await hostsAfter(100)).toBe('bbbb')
 })
 
+test('the failed reads of one server do not count against the next', async () => {
+  const { servers, hostsAfter } = await start()
+  servers.recordRead(servers.current, '/names', false)
+  servers.leave()
+  // By then, a failure has lasted long enough, and the pause after leaving is over.
+  expect(await hostsAfter(600_000)).toBe('bbbb')
+  servers.recordRead(servers.current, '/names', false)
+  expect(await hostsAfter(100)).toBe('bbbb')
+})
+
 test('without a connection, the next read after a failed one goes elsewhere', async () => {
   const { servers, hostsAfter } = await start(0)
   const failed = servers.current

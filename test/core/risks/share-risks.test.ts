@@ -65,6 +65,7 @@ test.each<readonly [string, Setup, Setup, readonly string[]]>([
   ['a new share has no instance', ['', '1'], ['v=2:5', '1'], ['v=2']],
   ['the rest loses its instances', ['v=2:5', '1 2'], ['v=2:5', '1+off 2'], ['*']],
   ['an empty share grows', ['v=2:5', '1'], ['v=2:20', '1'], ['v=2']],
+  ['an empty share stays as it is', ['v=2:5', '1'], ['v=2:5', '1'], []],
   ['an empty share shrinks', ['v=2:20', '1'], ['v=2:5', '1'], []],
   ['the whole name goes down', ['v=2:5', '1 2'], ['v=2:5', '1+off 2+off'], []],
 ])('the shares that become empty if %s', (_, before, after, expected) => {

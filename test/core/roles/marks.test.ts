@@ -91,6 +91,22 @@ test('a PostgreSQL primary hands back the name only to a server that it is known
   expect(play(false, [PRIMARY, { ...APPLYING, source: 'elsewhere' }]).isMarked).toBe(true)
 })
 
+/** When a server took its present role, and when its latest check began. */
+type Times = readonly [since: number, startedAt: number]
+
+test.each<[string, Times, Times, readonly string[]]>([
+  ['each was checked after the other took its role', [1, 3], [2, 4], []],
+  ['the follower was last checked before the claim', [3, 4], [1, 2], ['a']],
+  ['the claimant was last checked before it was followed', [1, 2], [3, 4], ['a']],
+])('the marks if the primary follows a marked claimant, and %s', (_, ofA, ofB, superseded) => {
+  const played = play(false, [PRIMARY, { ...APPLYING, source: 'a' }])
+  const candidates = played.candidates.map((candidate) => {
+    const [since, startedAt] = candidate.address === 'a' ? ofA : ofB
+    return { ...candidate, seen: candidate.seen && { ...candidate.seen, since, startedAt } }
+  })
+  expect(withUpdatedMarks(RECORD, { candidates, recordSince: 0 }).superseded).toEqual(superseded)
+})
+
 test('a server that 0.10.0 had on trial is marked, unless it has become the primary', () => {
   const stored = JSON.stringify({ ...RECORD, onTrial: ['a', 'b', 'c'] })
   const record = withTrialsAsMarks(readPrimaryRecord(stored))

@@ -55,7 +55,6 @@ look() {
     if [ -d /usr/share/licenses/$package ]; then fact rpm $package; fi
   done
   if [ -e /etc/cairn/cairn.toml ]; then fact settings yes; fi
-  if ls /etc/cairn/conf.d/*.toml >/dev/null 2>&1; then fact drop_ins yes; fi
   if [ -e /etc/cairn/etcd.yaml ]; then fact member yes; fi
   if [ -x /usr/bin/etcd ] || [ -x /usr/local/bin/etcd ]; then fact etcd yes; fi
   if [ -x /usr/sbin/keepalived ]; then fact keepalived yes; fi
@@ -125,13 +124,6 @@ put() {
 }
 
 check_back() { output=$(sh -c "$(cat)" $lib.old/check-settings.sh 2>&1) || fail "$output"; }
-
-# Prints the number of lines of the export, the first of which is its header.
-count_records() { output=$($lib/cairn record export 2>&1) || fail "$output"; emit "$output" | wc -l; }
-
-aliases() { $lib/cairn record list --type ALIAS -o json; }
-
-zone_keys() { $lib/cairn zone key list -o json; }
 
 members() { $lib/cairn cluster status -o json || true; }
 
@@ -259,9 +251,8 @@ is_on() { systemctl --quiet "$1" cairn.service; }
 # `is-active` fails while the server is still loading its data.
 is_started() { is_on is-active || [ "$(systemctl show -p ActiveState --value cairn.service)" = activating ]; }
 
-# Prints whichever tree has swap.sh, which earlier versions lack.
-swap_tree() { if [ -e $lib/swap.sh ]; then emit $lib; else emit "$other"; fi; }
-swap() { sh "$(swap_tree)/swap.sh" "$other"; }
+# A first installation has only the new tree.
+swap() { if [ -e $lib ]; then sh $lib/swap.sh "$other"; else sh "$other/swap.sh" "$other"; fi; }
 
 save() {
   is_started || return 0
@@ -283,7 +274,7 @@ restart() {
   emit "starting $(version $lib)"
   systemctl restart cairn || return 1
   last=$(($(restarts) + 5))
-  "$(swap_tree)/cairn" health --wait $ready_s >/dev/null &
+  $lib/cairn health --wait $ready_s >/dev/null &
   health_pid=$!
   while kill -0 $health_pid 2>/dev/null; do
     # Stop waiting for a server that keeps crashing.
@@ -309,7 +300,7 @@ what=$1
 shift
 case "$what" in
 look | lock | put | check_back | members | add_etcd | follow | exchange) "$what" "$@" ;;
-found | token | join | trust_ca | finish_ca | add_keepalived | float | count_records | aliases | zone_keys) "$what" "$@" ;;
+found | token | join | trust_ca | finish_ca | add_keepalived | float) "$what" "$@" ;;
 switch) start $lib.new "$@" ;;
 back) start $lib.old "$@" ;;
 *) fail "unknown action: $what" ;;

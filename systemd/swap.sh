@@ -15,8 +15,6 @@ mkdir -p "$to/etc/cairn/conf.d" "$to/etc/cairn/zones" "$to/etc/cairn/services"
 mkdir -p "$to/usr/bin" "$units" "$completions" "$manuals" "$doc"
 
 if [ -e "$lib" ]; then
-  # Trees of earlier versions lack the units, which a rollback needs.
-  [ -e "$lib/cairn.service" ] || cp "$units"/cairn*.service "$lib/"
   # Left over if the host lost power during the following steps.
   rm -rf "$lib.before"
   mv "$lib" "$lib.before"

@@ -69,16 +69,6 @@ fetch_runtime() {
   cp "$rt/package-lock.json" "$rt/$stamp"
 }
 
-# Releases up to 0.5.0 installed the runtime beside its pins. Moving it needs no network. The link
-# serves running processes and the links in node_modules, and searches do not follow it.
-adopt_former_runtime() {
-  former="$pins/node_modules"
-  [ -d "$former" ] && [ ! -L "$former" ] && [ ! -e "$rt/node_modules" ] || return 0
-  mkdir -p "$rt" 2>/dev/null && mv "$former" "$rt/" || return 0
-  ln -s ../../../.cache/runtime/node_modules "$former"
-  use_lib
-}
-
 fetch_packages() {
   npm="$rt/node_modules/npm/bin/npm-cli.js"
   if [ $needs = production ]; then
@@ -108,7 +98,6 @@ exec 9<"$pins"
   say 'waiting for another cairn process to finish fetching dependencies ...'
   flock 9
 }
-adopt_former_runtime
 has_runtime || fetch_runtime
 "$bin" -v >/dev/null 2>&1 || fetch_libatomic
 "$bin" -v >/dev/null || exit 69

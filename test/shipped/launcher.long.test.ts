@@ -6,7 +6,6 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
-  renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
@@ -98,14 +97,10 @@ test('running tests adds the development packages to the runtime packages', () =
   expect(launch('src/main.ts').asked).toEqual(['node src/main.ts'])
 })
 
-test('the runtime is installed outside src, and an earlier one is moved without a download', () => {
-  const former = join(folder, 'src/launcher/runtime/node_modules')
-  const current = join(folder, '.cache/runtime/node_modules')
+test('the runtime is installed outside src', () => {
   launch('src/main.ts')
-  expect(existsSync(former)).toBe(false)
-  renameSync(current, former)
-  expect(launch('src/main.ts')).toEqual({ status: 0, said: '', asked: ['node src/main.ts'] })
-  for (const path of [former, current]) expect(existsSync(join(path, '.cairn-lock'))).toBe(true)
+  expect(existsSync(join(folder, 'src/launcher/runtime/node_modules'))).toBe(false)
+  expect(existsSync(join(folder, '.cache/runtime/node_modules/.cairn-lock'))).toBe(true)
 })
 
 test('a changed lockfile triggers a clean install', () => {

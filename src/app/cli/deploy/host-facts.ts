@@ -31,8 +31,6 @@ export interface RemoteHostInfo {
   readonly hasApt: boolean
   readonly hasTar: boolean
   readonly hasSettings: boolean
-  /** True if /etc/cairn/conf.d contains settings. */
-  readonly hasDropIns: boolean
   readonly isMember: boolean
   readonly hasEtcd: boolean
   readonly hasKeepalived: boolean
@@ -80,7 +78,6 @@ export function parseHostInfo(text: string): RemoteHostInfo | undefined {
     hasApt: !fields.has('no_apt-get'),
     hasTar: !fields.has('no_tar'),
     hasSettings: fields.has('settings'),
-    hasDropIns: fields.has('drop_ins'),
     isMember: fields.has('member'),
     hasEtcd: fields.has('etcd'),
     hasKeepalived: fields.has('keepalived'),

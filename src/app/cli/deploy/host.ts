@@ -12,8 +12,6 @@ import { formatMemberSetting } from '../../settings/sections/cluster.ts'
 import { parseHostInfo, type RemoteHostInfo } from './host-facts.ts'
 import { parseMembers, type MemberSummary } from './members.ts'
 import { becomeRoot, withDeadline, type RootAccess, type SudoPasswords } from './sudo.ts'
-import { asObjects, parseJson, type Unvalidated } from '../../../kernel/json.ts'
-import type { ZoneKeyJson } from '../../../api/records.ts'
 
 const QUERY_TIMEOUT_MS = 30_000
 /**
@@ -171,24 +169,6 @@ export class DeployHost implements Disposable {
   /** Throws if the previous version rejects the settings. `script` is check-settings.sh. */
   async checkRollback(script: Buffer): Promise<void> {
     await this.#runOrThrow(['check_back'], script)
-  }
-
-  /** Returns true if the server has stored DNS records, and undefined if it does not tell. */
-  async hasRecords(): Promise<boolean | undefined> {
-    const { code, stdout } = await this.#runScript(['count_records'])
-    return code === 0 ? Number(stdout) > 1 : undefined
-  }
-
-  /** Returns the names that have an ALIAS, or undefined if the server does not tell. */
-  async listAliases(): Promise<readonly string[] | undefined> {
-    const { code, stdout } = await this.#runScript(['aliases'])
-    return code === 0 ? asObjects(parseJson(stdout)).map(({ name }) => String(name)) : undefined
-  }
-
-  /** Returns the server's zone keys, or undefined if it does not tell. */
-  async listZoneKeys(): Promise<readonly Unvalidated<ZoneKeyJson>[] | undefined> {
-    const { code, stdout } = await this.#runScript(['zone_keys'])
-    return code === 0 ? asObjects<ZoneKeyJson>(parseJson(stdout)) : undefined
   }
 
   /** Makes this member trust `ca` too. Given an empty text, it creates a CA and returns it. */

@@ -1,4 +1,3 @@
-import { isVersionBefore } from '../../../kernel/version.ts'
 import { RESOLVED_STUBS } from '../../../adapters/dns/local-addresses.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
 
@@ -20,8 +19,6 @@ const CLOCK_SKEW_MAX_S = 300
 /** The oldest glibc 2.x minor version on which the pinned Node starts. */
 const GLIBC_MINOR_MIN = 28
 const SUPPORTED_ARCHS = new Set(['x86_64', 'aarch64'])
-/** The first release that reads `conf.d`. */
-const DROP_INS_SINCE = '0.3.0'
 
 export interface DeployGoal {
   /** The version and build being deployed. */
@@ -62,16 +59,11 @@ function rollbackProblems(
   fleet: readonly RemoteHostInfo[],
 ): readonly string[] {
   const others = fleet.filter((other) => isRollbackTarget(info, other))
-  // Releases before 0.7.0 left no mark of a rollback.
+  // One host was upgraded, and the other was downgraded by a deployment, which leaves no mark.
   if (others.some((other) => other.installed !== info.installed && isRollbackTarget(other, info)))
     return ['the hosts would exchange their versions; name only the hosts to roll back']
   if (others.length > 0) return []
-  if (info.before === undefined) return ['the host has no previous version to roll back to']
-  if (!info.hasDropIns || !isVersionBefore(info.before, DROP_INS_SINCE)) return []
-  return [
-    'the previous version does not read /etc/cairn/conf.d; ' +
-      'move those settings into cairn.toml and delete the drop-in files',
-  ]
+  return info.before === undefined ? ['the host has no previous version to roll back to'] : []
 }
 
 /**

@@ -7,12 +7,7 @@ import { formatSettingsErrors } from '../../settings/show.ts'
 import { parseToml } from '../../settings/toml.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import type { RemoteHostInfo, BoundSocket } from './host-facts.ts'
-import {
-  describeDowngrades,
-  describeLostAliases,
-  describeLostKeys,
-  describeLostRecords,
-} from './lost-records.ts'
+import { describeDowngrades } from './downgrades.ts'
 import { addressFaults, installEtcd, makeCluster, replaceCa } from './cluster.ts'
 import {
   applyFloatingAddress,
@@ -81,12 +76,7 @@ export async function runDeploy(
     ...floatingFaults(args, jobs),
   ]
   if (unaddressed.length > 0) return stop(unaddressed, jobs)
-  const plan =
-    formatDeployPlan(jobs) +
-    describeDowngrades(jobs) +
-    (await describeLostRecords(jobs)) +
-    (await describeLostKeys(jobs)) +
-    (await describeLostAliases(jobs))
+  const plan = formatDeployPlan(jobs) + describeDowngrades(jobs)
   if (args.isDryRun) {
     if (!args.isJson) write(plan)
     return finish([], jobs, [])

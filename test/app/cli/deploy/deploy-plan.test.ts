@@ -123,17 +123,6 @@ test('an installed server may hold the ports; a rollback needs a previous versio
   expect(preflightProblems(facts('before=0.1.0 aaaa'), back)).toEqual([])
 })
 
-test('a rollback is rejected if the previous version would ignore the drop-ins', () => {
-  const back = { ...DESIRED, isBack: true }
-  const problems = (...lines: readonly string[]): readonly string[] =>
-    preflightProblems(facts(...lines), back)
-  expect(problems('before=0.2.0 aaaa', 'drop_ins=yes')).toEqual([
-    expect.stringContaining('does not read /etc/cairn/conf.d'),
-  ])
-  expect(problems('before=0.2.0 aaaa')).toEqual([])
-  expect(problems('before=0.3.0 aaaa', 'drop_ins=yes')).toEqual([])
-})
-
 test('hosts are required and must be unique', () => {
   expect(parseDeployCommand([], new Map())).toBe('usage: cairn deploy admin@10.0.0.1')
   expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is listed twice')

@@ -107,13 +107,3 @@ test('a repeated update of a stopped host keeps the previous version', () => {
   exchange('.new')
   expect([versionAt(''), versionAt('.old')]).toEqual(['2', '1'])
 })
-
-test('count_records counts the lines of the export, and fails if the server does not answer', () => {
-  mkdirSync(treeAt(''))
-  const script = readFileSync(join(SYSTEMD, 'deploy.sh'), 'utf8')
-  const args = ['-c', script.replace(/^lib=.*$/m, `lib=${treeAt('')}`), 'sh', 'count_records']
-  addScript(join(treeAt(''), 'cairn'), 'echo "; header"; echo "nas. 60 IN A 10.0.0.5"')
-  expect(spawnSync('sh', args, { encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '2\n' })
-  addScript(join(treeAt(''), 'cairn'), 'exit 69')
-  expect(spawnSync('sh', args).status).not.toBe(0)
-})

@@ -126,7 +126,7 @@ export class BenchMember {
   }
 }
 
-/** Forms a cluster of three with member files, which every release supports, and starts it. */
+/** Forms a cluster of three, and starts it. */
 export async function startMembers(
   program: string,
   directory: string,
@@ -145,17 +145,17 @@ export async function startMembers(
       wrapper: ['setpriv', '--pdeathsig=KILL'],
     })
   })
-  const init = ['init', ...members.map(({ name, address }) => `${name}=${address}`)]
-  for (const [index, member] of members.entries()) {
-    const file = join(directory, 'a', `${member.name}.cairn-member.json`)
-    member.command = program
-    await member.run('cluster', ...(index ? ['join', file] : init))
-  }
+  const [first] = members
+  const measured: BenchMember[] = []
   for (const member of members) {
+    member.command = program
+    await (first === undefined || member === first ? member.init() : member.join(first))
     member.start(['etcd'])
     stack.defer(() => member.stop(['server', 'etcd']))
+    const started = new BenchMember(member)
+    await started.start(program)
+    await member.waitUntilReady()
+    measured.push(started)
   }
-  const measured = members.map((member) => new BenchMember(member))
-  await Promise.all(measured.map((member) => member.start(program)))
   return measured
 }

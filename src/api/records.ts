@@ -150,8 +150,6 @@ export interface ZoneKeyJson {
   /** True if the key does not work, because `dns.tsig_keys` has the same name. */
   readonly isHidden: boolean
   readonly algorithm?: string
-  /** The oldest release that can use the key, unless that is 0.9.0. */
-  readonly minVersion?: string
 }
 
 export interface ZoneKeyListResponse {

@@ -107,9 +107,6 @@ export function invalid(message: string, detail?: ErrorDetail): CairnError {
 /** A handler for errors that are reported elsewhere, or do not matter. */
 export function ignore(): void {}
 
-/** The end of the message of a `late` error. Commands of 0.5.0 retry on these exact words. */
-export const LATE_ADVICE = 'nothing was changed, send it again'
-
 /** Returns true if the error is a `CairnError` with one of the codes. */
 export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): boolean {
   return error instanceof CairnError && codes.includes(error.code)

@@ -5,7 +5,7 @@ const RELATIVE_LINK = /\[([^\]]+)\]\(([\w./@-]+)(?:#[\w-]+)?\)/g
 
 /** The manual and the files that it links to or tells operators to copy. */
 const PATTERNS: readonly string[] = [
-  '{README,README.zh-CN,CHANGELOG}.md',
+  '{README,README.zh-CN,CHANGELOG,CHANGELOG-ARCHIVE}.md',
   'LICENSE',
   '.github/{SECURITY.md,*.png}',
   'docs/**/*.{md,png,json}',

@@ -20,7 +20,6 @@ import {
   checkOrder,
   checkPackages,
 } from './imports.ts'
-import { readSources } from './tree.ts'
 import { strip } from './strip.ts'
 import {
   checkClocks,
@@ -50,13 +49,6 @@ describe('the architecture', () => {
     ['operators never have to open src', checkManual],
   ])('%s', (_, check) => {
     expect(check(ROOT)).toEqual([])
-  })
-
-  test('only the dispatcher imports the member-file commands', () => {
-    const importers = readSources(ROOT, ['src']).filter(({ text }) =>
-      text.includes('/member-files/'),
-    )
-    expect(importers.map(({ path }) => path)).toEqual(['src/app/cli/cluster/commands.ts'])
   })
 
   test('layers import in one direction', () => {

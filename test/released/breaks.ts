@@ -57,6 +57,23 @@ export const BREAKS: readonly Break[] = [
       'cairn_dns_stranger_cut_total',
     ],
   },
+  {
+    upgradeStep: 'If a script forms or changes a cluster with member files, make it [use tokens]',
+    commands: [
+      'cluster init a=10.0.0.1 b=10.0.0.2 c=10.0.0.3',
+      'cluster add d=10.0.0.4',
+      'cluster renew',
+      'cluster join FILE',
+    ],
+  },
+  {
+    upgradeStep: 'and the field `minVersion` of a zone key | The [steps before a rollback]',
+    responseFields: ['GET /cairn/v1/zone/keys keys[].minVersion'],
+  },
+  {
+    upgradeStep: '| The parameter `trials` of POST `/cairn/v1/definitions/impact` | `wait=true`',
+    responseFields: ['POST /cairn/v1/definitions/impact rollouts'],
+  },
 ]
 
 /** Lists the parts of one kind of fixture that the breaks name. */

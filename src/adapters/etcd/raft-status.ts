@@ -106,13 +106,6 @@ async function awaitProgress(
   return member
 }
 
-/** Returns true if a reachable etcd lists the member `name` as one that has started before. */
-export async function hasMemberStarted(config: EtcdClientOptions, name: string): Promise<boolean> {
-  using connections = new MemberConnections(config)
-  const members = await listMembers(connections).catch(() => [])
-  return members.some((member) => member.name === name && member.clientUrls.length > 0)
-}
-
 async function listMembers(connections: MemberConnections): Promise<readonly EtcdMember[]> {
   try {
     return await Promise.any(

@@ -1,15 +1,18 @@
 import { asObject, parseJson } from '../../kernel/json.ts'
 
-/** The information that a member sends to its peers on connecting and whenever it changes. */
+/**
+ * The information that a member sends to its peers on connecting and whenever it changes. Only the
+ * version and the port are required, so that a member can name a peer that is too old for it.
+ */
 export interface PeerInfo {
   readonly version: string
-  /** The abbreviated Git commit. Releases before 0.3.0 do not send it. */
+  /** The abbreviated Git commit, if the build knows it. */
   readonly commit?: string | undefined
   /** The member's HTTP API port, or 0 if it is not listening yet. */
   readonly http: number
-  /** The member's `FEATURE_LEVEL`. Older members do not send it. */
+  /** The member's `FEATURE_LEVEL`. */
   readonly features?: number | undefined
-  /** A random number that identifies the member's process. Release 0.4.0 does not send it. */
+  /** A random number that identifies the member's process. */
   readonly process?: number
   /** True if the member cannot follow the durable store, and so must be sent no clients. */
   readonly isOutdated?: boolean

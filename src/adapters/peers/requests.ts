@@ -116,7 +116,7 @@ export async function sendRequest(
 function reasonOf(error: unknown): string {
   const code = systemErrorCode(error)
   if (code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL') {
-    return 'this is no peer port, or the member runs an older version of Cairn (upgrade it first)'
+    return 'this is no peer port of Cairn'
   }
   const isPlain =
     code === 'ERR_SSL_WRONG_VERSION_NUMBER' || code === 'ERR_SSL_PACKET_LENGTH_TOO_LONG'

@@ -62,7 +62,7 @@ export class ServiceStatus {
 
   /**
    * The server sets the timeout itself, and the packaged unit has no `WatchdogSec=`. systemd 239
-   * would apply that setting on `daemon-reload` to a running Cairn 0.2.0, and kill it.
+   * would apply that setting on `daemon-reload` to a server that was started without it.
    */
   #startWatchdog(): void {
     const { notify, clock, watchdogUsec, isResponsive } = this.#options

@@ -16,8 +16,8 @@ export interface Candidate {
   readonly member: ClusterMember
   /** True if the same host has been admitted before, and may have etcd data from that attempt. */
   readonly isRetry: boolean
-  /** Unknown for a member file, and for a host that runs a release before 0.6.0. */
-  readonly etcdVersion?: string
+  /** Empty if the host's etcd program does not tell its version. */
+  readonly etcdVersion: string
   /** The tokens to store together with the new member. */
   readonly tokens?: readonly StoredToken[]
 }
@@ -38,7 +38,7 @@ export async function admitMember(
   }
   const raft = await store.readRaft()
   checkAdmission(before, raft, member, now)
-  checkEtcdVersion(candidate.etcdVersion ?? '', raft)
+  checkEtcdVersion(candidate.etcdVersion, raft)
   const joining = { ...member, joiningSince: now }
   const own = before.members.some(isSelf) ? findEtcdMember(before.etcdMembers, member) : undefined
   const abandoned = before.etcdMembers.filter((entry) => entry.isLearner && entry !== own)
@@ -74,7 +74,7 @@ export function checkAdmission(
       const message = `${text} is already a member; remove it first with ${removal}`
       throw new CairnError('already_exists', message)
     }
-    // A server of 0.4.0 takes its vote before its etcd has published a client URL.
+    // etcd publishes a member's client URL at the end of that member's first start.
     if (role === 'unreachable' && clientUrls?.length === 0) {
       throw new CairnError('unavailable', `the etcd of ${name} has not finished its first start`)
     }

@@ -1,6 +1,6 @@
 /**
  * Permissions for stored DNS records. They are kept apart from a role's other rights, so that no
- * wildcard of those includes them, and so that 0.8.0 can still read the role.
+ * wildcard of those includes them.
  */
 import { invalid } from '../../kernel/errors.ts'
 import { matchesGlob, parseGlob } from '../../kernel/glob.ts'

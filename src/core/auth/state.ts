@@ -31,7 +31,7 @@ export interface Account {
    * only while `last` is the account's stamp.
    */
   readonly samePassword?: { readonly first: string; readonly last: string } | undefined
-  /** The ID of the account's first password, once that has changed. Since 0.7.0. */
+  /** The ID of the account's first password, once that has changed. */
   readonly firstPasswordId?: string | undefined
   readonly roles: readonly RoleName[]
   readonly keys: readonly ApiKey[]
@@ -41,7 +41,7 @@ export interface Account {
   readonly isImported?: true | undefined
   /** The salt of the imported hash, which outlives that hash. Release 0.3 did not set it. */
   readonly importedSalt?: string | undefined
-  /** The issuer and subject of a single sign-on account, separated by a space. Since 0.6.0. */
+  /** The issuer and subject of a single sign-on account, separated by a space. */
   readonly externalId?: string | undefined
 }
 
@@ -61,7 +61,7 @@ export function bcryptSaltOf(hash: string | undefined): string | undefined {
 export interface Role {
   readonly name: RoleName
   readonly rights: readonly Permission[]
-  /** The permissions for DNS records. Since 0.9.0. */
+  /** The permissions for DNS records. */
   readonly recordRights?: readonly RecordRight[] | undefined
 }
 

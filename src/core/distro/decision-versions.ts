@@ -1,7 +1,7 @@
 /**
  * Each decision of an operator (`registry/decisions.ts`) is a last-writer-wins register of its own.
- * The values are in the instance, as 0.7.0 reads them, and the versions are in its record.
- * 0.7.0 drops the versions of a record that it writes, so they never describe other values.
+ * The values are in the instance, and the versions are in its record. A record that 0.7.0 or older
+ * has stored has no versions.
  */
 import { CairnError } from '../../kernel/errors.ts'
 import { isObject } from '../../kernel/json.ts'

@@ -109,7 +109,7 @@ function chooseLabel({
   const own = reasons?.dns ?? reasons?.nacos
   if (own !== undefined) return { by: 'operator', ...own }
   if (requestsDrain(metadata)) return { by: 'metadata' }
-  // At the end of a host's drain, 0.6.0 enables every instance that has its label or its mark.
+  // A disabled instance gets no label, because a stored label means that the drain disabled it.
   return reasons?.host && enabled ? { by: 'operator', owner: HOST_MARK } : undefined
 }
 

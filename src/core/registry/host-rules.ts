@@ -33,7 +33,7 @@ export interface HostRule {
   readonly scopes: readonly ServiceScope[]
   /**
    * The record keys of the instances that were drained with the rule, and not undrained since.
-   * Clients of 0.6.0 know no rules: they list these addresses, and undrain each.
+   * Undraining the last of them, one address at a time, ends the rule.
    */
   readonly addresses: readonly string[]
 }

@@ -169,7 +169,7 @@ export interface Instance {
   readonly connection?: ConnectionId | undefined
   /**
    * Equals `connection` once its client has closed it (see `isClosed`). It is not a flag, because
-   * 0.4.0 copies fields that it does not know into the instance's next registration.
+   * a flag would also apply to the next connection if a write copied it.
    */
   readonly closedConnection?: ConnectionId | undefined
   /** Equals `connection` once a server has closed it for silence (see `isUnheard`). */

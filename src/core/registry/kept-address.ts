@@ -1,6 +1,6 @@
 /**
- * Keeps one port of one service drained, as part of the override of its address. Members of 0.6.0
- * obey this form, and know no host rules.
+ * Keeps one port of one service drained, as part of the override of its address. Releases before
+ * 0.7.0 had no host rules, and stored every kept drain in this form.
  */
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { HOST_MARK } from './drain-marks.ts'

@@ -108,8 +108,8 @@ export function encodeInstanceRecord(instance: Instance): string {
   const httpRegistration = http && { ...http, times: undefined, metadata: [...http.metadata] }
   const record = { ...instance, ...OMITTED_FIELDS, metadata: [...metadata], httpRegistration }
   if (kind === 'ephemeral' || override === undefined) return JSON.stringify(record)
-  // 0.4.0 could never end the `override` of a persistent instance. It keeps this field unread, so
-  // `set` shows which values it has replaced since.
+  // The stored override of a persistent instance has a name of its own. Its `set` shows which
+  // values a run of 0.4.0, which does not read the field, has replaced since.
   const persistentOverride = { ...override, set: overriddenValues(instance) }
   return JSON.stringify({ ...record, override: undefined, persistentOverride })
 }

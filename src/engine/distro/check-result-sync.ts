@@ -186,8 +186,8 @@ export class CheckResultSync {
   /**
    * Yields messages that together list all unhealthy instances of the services that this member
    * owns. An omitted instance counts as healthy, so those that its checks have not decided are
-   * listed as unknown. After a change of owners, the list has the failures of all services: an
-   * older peer may attribute other services to this member, and a returning owner adopts the
+   * listed as unknown. After a change of owners, the list has the failures of all services: a
+   * peer may still attribute other services to this member, and a returning owner adopts the
    * failures.
    */
   *fullReport(): Iterable<CheckResultMessage> {

@@ -126,7 +126,10 @@ function ownPartOf(rule: Rule): Rule {
   return rule && keptUntil(rule) ? withoutKeptDrain(rule) : rule
 }
 
-/** Deleting a service's record keeps its instances. 0.6.0 keeps `isImplicit` in any update. */
+/**
+ * Deleting a service's record keeps its instances. A record that 0.6.0 has updated may
+ * still say `isImplicit`, so the settings count too.
+ */
 function toEntry(ref: ServiceRef, settings: ServiceSettings): EntryChange {
   const isUnused = settings.isImplicit === true && areDefaultSettings(settings)
   return {

@@ -37,7 +37,7 @@ interface EndedPending {
 /**
  * Rewrites the record of a persistent instance once it is no longer pending. Check results are not
  * durable, so a restored backup would otherwise make the instance pending again. The service's
- * owner writes first. The other members follow, because an owner of an older release never writes.
+ * owner writes first. The other members follow, in case the owner fails to write.
  */
 export class PendingRecords implements Disposable {
   readonly #deps: Deps

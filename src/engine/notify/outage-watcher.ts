@@ -248,7 +248,7 @@ export class OutageWatcher {
     const { extraName, status } = name
     const [statusReason] = name.reasons
     if (statusReason === 'dubbo_consumers') return
-    // `version` tells the names apart, also for members of older releases.
+    // `version` tells the notifications of a service's names apart.
     const about = { ...details, extraName, version: extraName, status, statusReason }
     const id = outageId(about)
     if (this.#removedAt.has(id)) this.#checkReuse(id, about, name)

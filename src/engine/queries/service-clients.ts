@@ -14,7 +14,7 @@ const TEXT_LENGTH_MAX = 60
 export interface ServiceClient {
   readonly ip: string
   readonly port: number
-  /** The address that a gRPC client reports as its own, if that is not `ip`. Since 0.8.0. */
+  /** The address that a gRPC client reports as its own, if that is not `ip`. */
   readonly reportedIp?: string | undefined
   /** The application name that the client reported. */
   readonly app: string

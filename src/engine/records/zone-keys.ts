@@ -3,7 +3,6 @@ import { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { isSameEntry, DNS_PREFIX, toEntryChange } from '../../core/dns/stored/storage-format.ts'
 import { isComplete } from '../../core/dns/stored/record-tree.ts'
 import {
-  isGeneratedForm,
   parseKeySecret,
   checkKeyPatterns,
   KEY_PREFIX,
@@ -27,7 +26,6 @@ export interface ListedKey extends Omit<ZoneKey, 'secret'> {
   /** True if a key of `dns.tsig_keys` has the same name, and takes this key's place. */
   readonly isHidden: boolean
   readonly algorithm: string
-  readonly minVersion?: string
 }
 
 interface ZoneKeysDeps {
@@ -95,7 +93,6 @@ export class ZoneKeys {
         mayTransfer,
         isHidden: this.#isTransferKey(name),
         algorithm: `hmac-${parseKeySecret(secret).hash}`,
-        ...(!isGeneratedForm(secret) && { minVersion: '0.10.0' }),
       }
     })
     return keys.toSorted((a, b) => (a.name < b.name ? -1 : 1))

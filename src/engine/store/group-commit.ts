@@ -34,7 +34,7 @@ export interface GroupCommitDeps {
 /**
  * Commits concurrent writes in one transaction, because a transaction costs etcd and every member
  * far more than its entries. Writes that arrive during a commit form the next group. The group is
- * an ordinary write with an ID of its own, so older members apply it too. If it conflicts or
+ * an ordinary write with an ID of its own, so all other members apply it. If it conflicts or
  * exceeds a limit of etcd, nothing was stored, and each of its writes is committed alone.
  */
 export class GroupCommit {

@@ -1,7 +1,10 @@
-import { CairnError, LATE_ADVICE } from '../../kernel/errors.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { EngineClock } from '../ports.ts'
 import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
+
+/** The end of the message of a `late` error. */
+const LATE_ADVICE = 'nothing was changed, send it again'
 
 const TICK_MS = millis(250)
 

@@ -77,7 +77,6 @@ test.each([
   ['config help', 'rollback DATAID VERSION'],
   ['help backup', 'Usage: cairn backup FILE'],
   ['help backup', 'cairn help settings backup'],
-  ['help member-files', 'join FILE'],
   ['help instance rm', 'Usage: cairn instance delete SERVICE'],
   ['--help drain', '--undo'],
   ['help settings notify', 'see docs/operations/webhooks.md'],

@@ -178,7 +178,7 @@ test('a join through the HTTP port says which port to use', async () => {
   const host = describeHost({ settings, rows: [], file: 'cairn.toml' }, () => undefined)
   const { text: token } = createToken(CA, 'c', Infinity)
   const args = { server, token, tokenFile: undefined, address: undefined, discard: false }
-  await expect(joinWithToken({ verb: 'join-token', ...args }, host)).rejects.toThrow(
+  await expect(joinWithToken({ verb: 'join', ...args }, host)).rejects.toThrow(
     /no peer port.*\n.*7848/,
   )
 })
@@ -199,7 +199,7 @@ test.each<[string, CertificateKeyPair, () => Promise<CertificateKeyPair>]>([
   const host = describeHost({ settings, rows: [], file: 'cairn.toml' }, () => undefined)
   const { text: token } = createToken(pinned, 'c', Infinity)
   const args = { server, token, tokenFile: undefined, address: undefined, discard: false }
-  const joined = joinWithToken({ verb: 'join-token', ...args }, host)
+  const joined = joinWithToken({ verb: 'join', ...args }, host)
   await expect(joined).rejects.toThrow("does not match the token's CA")
   expect(kinds).toEqual(['ca'])
 })
@@ -213,7 +213,7 @@ test('a host keeps its data if it cannot use the copied settings', async () => {
   const host = describeHost({ settings, rows: [], file: 'cairn.toml' }, () => undefined)
   const { text: token } = createToken(CA, 'c', Infinity)
   const args = { server, token, tokenFile: undefined, address: undefined, discard: true }
-  await expect(joinWithToken({ verb: 'join-token', ...args }, host)).rejects.toThrow('are damaged')
+  await expect(joinWithToken({ verb: 'join', ...args }, host)).rejects.toThrow('are damaged')
   expect(existsSync(paths.etcd)).toBe(true)
 })
 

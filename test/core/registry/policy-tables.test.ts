@@ -31,6 +31,10 @@ function levelOf(settings: Partial<ServiceSettings>): number {
   return Math.max(0, ...newFeaturesOf(change).map(({ level }) => level))
 }
 
+function isGated({ since }: Gated): boolean {
+  return since === FEATURE_LEVEL && since > PREVIOUS_LEVEL
+}
+
 // When a version is released, add its rows here, and remove their `since`.
 test.each<[string, readonly (readonly [string, Gated])[], string]>([
   ['check types', TYPES, 'none tcp http https grpc mysql postgres redis patroni'],
@@ -42,7 +46,6 @@ test.each<[string, readonly (readonly [string, Gated])[], string]>([
   ],
   ['policy keys', POLICY, 'ttl answers locality fail_open cname ipv6 route split nacos_routing'],
 ])('the %s that the previous release lacks need a new level', (_, rows, released) => {
-  const isGated = ({ since }: Gated): boolean => since === FEATURE_LEVEL && since > PREVIOUS_LEVEL
   const ungated = rows.filter(([, row]) => !isGated(row))
   expect(ungated.map(([name]) => name).join(' ')).toBe(released)
 })

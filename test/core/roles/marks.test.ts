@@ -99,11 +99,11 @@ test.each<[string, Times, Times, readonly string[]]>([
   ['the follower was last checked before the claim', [3, 4], [1, 2], ['a']],
   ['the claimant was last checked before it was followed', [1, 2], [3, 4], ['a']],
 ])('the marks if the primary follows a marked claimant, and %s', (_, ofA, ofB, superseded) => {
-  const played = play(false, [PRIMARY, { ...APPLYING, source: 'a' }])
-  const candidates = played.candidates.map((candidate) => {
-    const [since, startedAt] = candidate.address === 'a' ? ofA : ofB
-    return { ...candidate, seen: candidate.seen && { ...candidate.seen, since, startedAt } }
-  })
+  const { candidates } = play(false, [PRIMARY, { ...APPLYING, source: 'a' }])
+  for (const { address, seen } of candidates) {
+    const [since, startedAt] = address === 'a' ? ofA : ofB
+    Object.assign(seen ?? {}, { since, startedAt })
+  }
   expect(withUpdatedMarks(RECORD, { candidates, recordSince: 0 }).superseded).toEqual(superseded)
 })
 

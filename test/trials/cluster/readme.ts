@@ -7,14 +7,13 @@ import { readBlocks, runBlock } from './page-blocks.ts'
 import { expectAnswer, NAMES, register, logStep } from './set-up.ts'
 
 const PAGES = ['cluster.md', 'cluster-certificates.md', 'cluster-recovery.md']
-const REFERENCES = ['../reference/member-files.md', '../reference/older-releases.md']
 const TRIED_AS_CHORES = new Set(['Restart members', 'Change a shared setting or zone'])
 const ADDRESSES = { a: 1, b: 2, c: 3, d: 4, e: 5, w: 6 } as const
 type Host = keyof typeof ADDRESSES
 
 using machines = new Machines()
 const installed = machines.install()
-const blocks = [...PAGES, ...REFERENCES].flatMap(readBlocks)
+const blocks = PAGES.flatMap(readBlocks)
 const unused = new Set(blocks.filter(({ heading }) => !TRIED_AS_CHORES.has(heading)))
 let writes = 0
 
@@ -182,15 +181,7 @@ assert.notEqual(machines.do('w', 'cat /var/lib/cairn/cluster/member.crt'), certi
 machines.destroy('b')
 expectCluster('a')
 
-machines.destroy('w')
-replace('a', 'c')
-add('b')
-machines.do('a', 'systemctl enable --now cairn')
-register(machines, 'a', 'before', '10.9.0.1')
-follow('Form a cluster from files')
-expectCluster('b', 'a', 'c')
-
-for (const name of ['b', 'c'] as const) machines.destroy(name)
+for (const name of ['c', 'w'] as const) machines.destroy(name)
 replace('a')
 assert.match(follow('Without systemd'), / leader /)
 assert.deepEqual([...unused], [])

@@ -67,7 +67,6 @@ function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
   })
 }
 
-/** A separate route, because an older member would ignore `content` and overwrite. */
 function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'POST /config/merge',

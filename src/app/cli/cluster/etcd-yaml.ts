@@ -1,7 +1,7 @@
 import { clientUrl, peerUrl, type MemberPaths } from '../../cluster/member-paths.ts'
 import { withoutSourceCheck } from '../../cluster/peer-source-check.ts'
 import type { MemberSetting } from '../../settings/sections/cluster.ts'
-import type { MemberFile } from './plan.ts'
+import type { MemberSetup } from './member-setup.ts'
 
 const HEADER =
   '# etcd settings for cairn-etcd.service. `cairn cluster` changes only the name, the URLs and\n' +
@@ -21,12 +21,12 @@ const ADDRESS_KEYS = [
  * the keys that identify the cluster and the member, and those of `withoutSourceCheck`.
  */
 export function etcdYaml(
-  file: MemberFile,
+  setup: MemberSetup,
   self: MemberSetting,
   paths: MemberPaths,
   existing: string | undefined,
 ): string {
-  const fresh = generate(file, self, paths)
+  const fresh = generate(setup, self, paths)
   // A file for another data directory has no usable paths.
   if (existing?.includes(paths.cert) !== true) return withoutSourceCheck(fresh)
   const hasMoved = advertisedClientUrl(existing) !== clientUrl(self)
@@ -62,16 +62,20 @@ function entryPattern(key: string): RegExp {
   return new RegExp(`^${key}:(.*(?:\\n[ \\t]+[^#\\s].*)*)`, 'm')
 }
 
-function generate(file: MemberFile, self: MemberSetting, paths: MemberPaths): string {
+/**
+ * Tells even the first member's etcd that the cluster exists, so that it cannot form a second
+ * cluster if it loses its data after others have joined.
+ */
+function generate(setup: MemberSetup, self: MemberSetting, paths: MemberPaths): string {
   const client = JSON.stringify(clientUrl(self))
   const peer = JSON.stringify(peerUrl(self))
-  const initial = file.voters.map((voter) => `${voter.name}=${peerUrl(voter)}`).join(',')
+  const initial = setup.voters.map((voter) => `${voter.name}=${peerUrl(voter)}`).join(',')
   const tls = `
   cert-file: ${JSON.stringify(paths.cert)}
   key-file: ${JSON.stringify(paths.key)}
   trusted-ca-file: ${JSON.stringify(paths.ca)}
   client-cert-auth: true`
-  return `${HEADER}name: ${JSON.stringify(file.name)}
+  return `${HEADER}name: ${JSON.stringify(setup.name)}
 data-dir: ${JSON.stringify(paths.etcd)}
 
 listen-client-urls: ${client}
@@ -84,8 +88,8 @@ peer-transport-security:${tls}
 
 # Used only at the first start.
 initial-cluster: ${JSON.stringify(initial)}
-initial-cluster-state: ${file.state}
-initial-cluster-token: ${JSON.stringify(file.token)}
+initial-cluster-state: existing
+initial-cluster-token: ${JSON.stringify(setup.etcdToken)}
 
 # A member that returns after a partition does not force an election.
 pre-vote: true

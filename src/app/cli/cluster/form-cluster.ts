@@ -20,13 +20,13 @@ import {
 import { awaitServer, ownName, printChanges, type ClusterHost } from './cluster-host.ts'
 import { becomeMember, installMemberFiles } from './join.ts'
 import { createSoleEtcd, requireStoppedEtcd } from './sole-etcd.ts'
-import { newPlan, type MemberFile } from './plan.ts'
+import type { MemberSetup } from './member-setup.ts'
 import { sourceHosts } from './source-hosts.ts'
 import { candidateAddresses, readTemporaryAddresses } from './stable-addresses.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
 
 /**
- * Runs `cairn cluster init` without a list, which makes this server a cluster of one. The server
+ * Runs `cairn cluster init`, which makes this server a cluster of one. The server
  * keeps running until its etcd works, and repeating the command completes an interrupted one.
  */
 export async function formCluster(
@@ -71,11 +71,11 @@ async function setUpFirstMember(self: MemberSetting, host: ClusterHost): Promise
     const message = `${paths.etcd} holds the data of an earlier cluster; move it away first`
     throw new CairnError('conflict', message)
   }
-  const file = await issueSoleMember(self, await createAuthority(new Date()), host)
-  installMemberFiles(file, home)
+  const setup = await issueSoleMember(self, await createAuthority(new Date()), host)
+  installMemberFiles(setup, home)
   await requireStoppedEtcd(self)
   await createSoleEtcd(self, host)
-  printChanges(host, file, becomeMember(file, home))
+  printChanges(host, setup, becomeMember(setup, home))
 }
 
 /** Returns true if the etcd data is from an `init` that ended before a server used that etcd. */
@@ -85,19 +85,16 @@ function isInterrupted({ paths, home }: ClusterHost, self: MemberSetting): boole
   return !wasUsed && !isWitness && self.name === ownName({ paths })
 }
 
-/**
- * Returns the member file of a cluster's only member. Its etcd is told that the cluster exists, so
- * that it cannot form a second cluster if it loses its data after others have joined.
- */
+/** Returns the setup of a cluster's only member. */
 export async function issueSoleMember(
   self: MemberSetting,
   authority: CertificateKeyPair,
   host: ClusterHost,
-): Promise<MemberFile> {
-  const plan = newPlan([self], [self], new Date())
+): Promise<MemberSetup> {
+  const etcdToken = `cairn-${Date.now().toString(36)}`
   const identity = await issueOwnCertificate(authority, createKey(), self, [], host)
   const ca = { ca: authority.cert, caKey: authority.key }
-  return { name: self.name, state: 'existing', ...plan, ...ca, ...identity }
+  return { name: self.name, members: [self], voters: [self], etcdToken, ...ca, ...identity }
 }
 
 /**

@@ -4,7 +4,7 @@ import { assert } from '../../../kernel/assert.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { planSettingEdits, type SettingEdits } from '../../settings/edit.ts'
 import type { EffectiveSetting } from '../../settings/read.ts'
-import { PEER_PORT, type MemberSetting } from '../../settings/sections/cluster.ts'
+import type { MemberSetting } from '../../settings/sections/cluster.ts'
 import { readIfPresent } from '../../cluster/member-certificates.ts'
 import { saveLocalMembers } from '../../cluster/member-list.ts'
 import {
@@ -20,7 +20,7 @@ import {
   writeOwnedFile,
   replaceFile,
 } from '../../owned-files.ts'
-import type { MemberFile } from './plan.ts'
+import type { MemberSetup } from './member-setup.ts'
 
 /** The local host's Cairn installation, as the `cairn cluster` commands need it. */
 export interface LocalInstall {
@@ -36,14 +36,6 @@ export interface LocalInstall {
 
 export function etcdFile(install: Pick<LocalInstall, 'file'>): string {
   return etcdFileBeside(install.file)
-}
-
-/**
- * Returns true if `cairn cluster join` can use the file on this host, that is, if the file was
- * issued for a local or loopback address.
- */
-export function isForLocalHost({ name, voters }: MemberFile, install: LocalInstall): boolean {
-  return voters.some((voter) => voter.name === name && isLocal(voter, install))
 }
 
 function isLocal({ host }: MemberSetting, { addresses }: LocalInstall): boolean {
@@ -66,36 +58,36 @@ function isLoopback(host: string): boolean {
 }
 
 /**
- * Returns the name and address of the member that `file` was issued for. Throws if that address
+ * Returns the name and address of the member that `setup` is for. Throws if that address
  * does not belong to this host.
  */
-export function localMember(file: MemberFile, install: LocalInstall): MemberSetting {
-  const self = file.voters.find(({ name }) => name === file.name)
-  assert(self !== undefined, 'a member file lists its own member')
+function localMember(setup: MemberSetup, install: LocalInstall): MemberSetting {
+  const self = setup.voters.find(({ name }) => name === setup.name)
+  assert(self !== undefined, 'a setup lists its own member')
   requireLocalAddress(self, install)
   return self
 }
 
 /** Writes the certificates, the local copy of the member list and the etcd configuration. */
-export function installMemberFiles(file: MemberFile, install: LocalInstall): void {
-  const self = localMember(file, install)
+export function installMemberFiles(setup: MemberSetup, install: LocalInstall): void {
+  const self = localMember(setup, install)
   const paths = memberPaths(install.dataDir)
-  if (installedCa(install) !== file.ca) {
+  if (installedCa(install) !== setup.ca) {
     const { caKey, nextCert, nextKey, nextCaKey, restartMarker } = paths
     for (const path of [caKey, nextCert, nextKey, nextCaKey, restartMarker]) {
       rmSync(path, { force: true })
     }
   }
-  if (file.caKey !== undefined) writeOwnedFile(paths.caKey, file.caKey, PRIVATE_FILE_MODE)
-  writeOwnedFile(paths.key, file.key, PRIVATE_FILE_MODE)
-  writeOwnedFile(paths.cert, file.cert, PUBLIC_FILE_MODE)
-  writeOwnedFile(paths.ca, file.ca, PUBLIC_FILE_MODE)
-  const members = file.voters.map((voter) => {
-    return { ...voter, isWitness: !isServer({ ...file, name: voter.name }) }
+  if (setup.caKey !== undefined) writeOwnedFile(paths.caKey, setup.caKey, PRIVATE_FILE_MODE)
+  writeOwnedFile(paths.key, setup.key, PRIVATE_FILE_MODE)
+  writeOwnedFile(paths.cert, setup.cert, PUBLIC_FILE_MODE)
+  writeOwnedFile(paths.ca, setup.ca, PUBLIC_FILE_MODE)
+  const members = setup.voters.map((voter) => {
+    return { ...voter, isWitness: !isServer({ ...setup, name: voter.name }) }
   })
   saveLocalMembers(install.dataDir, members)
   // An etcd that already has data ignores the initial member list.
-  const yaml = etcdYaml(file, self, paths, readIfPresent(etcdFile(install)))
+  const yaml = etcdYaml(setup, self, paths, readIfPresent(etcdFile(install)))
   writeOwnedFile(etcdFile(install), yaml, PUBLIC_FILE_MODE)
 }
 
@@ -107,12 +99,12 @@ export interface SettingsChanges {
 }
 
 /** Writes a member's files and then the server's cluster settings. */
-export function becomeMember(file: MemberFile, install: LocalInstall): SettingsChanges {
-  const self = localMember(file, install)
+export function becomeMember(setup: MemberSetup, install: LocalInstall): SettingsChanges {
+  const self = localMember(setup, install)
   const paths = memberPaths(install.dataDir)
-  const edits = isServer(file) ? editsFor(file, self, paths, install) : {}
+  const edits = isServer(setup) ? editsFor(setup, self, paths, install) : {}
   const edited = planSettingEdits(install.file, 'cluster.toml', edits)
-  installMemberFiles(file, install)
+  installMemberFiles(setup, install)
   for (const [path, text] of edited) {
     if (existsSync(path)) replaceFile(path, text)
     else writeOwnedFile(path, text, PUBLIC_FILE_MODE)
@@ -124,7 +116,7 @@ export function becomeMember(file: MemberFile, install: LocalInstall): SettingsC
 }
 
 /** Returns true if the member runs a Cairn server. A witness runs only etcd. */
-export function isServer({ name, members }: MemberFile): boolean {
+function isServer({ name, members }: MemberSetup): boolean {
   return members.some((member) => member.name === name)
 }
 
@@ -132,20 +124,20 @@ export function isServer({ name, members }: MemberFile): boolean {
  * Returns the CA certificate of the cluster that the local host already belongs to, or undefined if
  * there is none.
  */
-export function installedCa(install: LocalInstall): string | undefined {
+function installedCa(install: LocalInstall): string | undefined {
   return readIfPresent(memberPaths(install.dataDir).ca)
 }
 
 function editsFor(
-  file: MemberFile,
+  setup: MemberSetup,
   self: MemberSetting,
   { ca, cert, key }: MemberPaths,
   { listen, rows }: LocalInstall,
 ): SettingEdits {
   const edits: Record<string, string> = {
-    'server.name': JSON.stringify(file.name),
-    'cluster.members': tomlArray(file.members.map(({ text }) => text)),
-    'cluster.etcd': tomlArray(file.voters.map(clientUrl)),
+    'server.name': JSON.stringify(setup.name),
+    'cluster.members': tomlArray(setup.members.map(({ text }) => text)),
+    'cluster.etcd': tomlArray(setup.voters.map(clientUrl)),
     'cluster.ca': JSON.stringify(ca),
     'cluster.cert': JSON.stringify(cert),
     'cluster.key': JSON.stringify(key),
@@ -155,10 +147,6 @@ function editsFor(
   const local = self.host.includes(':') ? '::1' : '127.0.0.1'
   const others = isExplicit ? listen : isLoopback(self.host) ? [] : [local]
   if (!isListening) edits['server.listen'] = tomlArray([self.host, ...others])
-  // Peers dial `PEER_PORT` if the list names no port, but `http.port` moves the setting's default.
-  const port = rows.find(({ key, origin }) => key === 'peer.port' && origin === 'default')
-  const isMoved = port !== undefined && !['0', `${PEER_PORT}`].includes(port.formatted)
-  if (isMoved && self.port === PEER_PORT) edits['peer.port'] = `${PEER_PORT}`
   return edits
 }
 

@@ -57,7 +57,7 @@ export function formatKeepalivedConfig(
   interfaceName: string,
   priorityFile: string,
 ): string {
-  // 0.4.0 always uses the last byte, and members with different IDs would each hold the address.
+  // Settings from 0.4.0 have no ID and mean the last byte. All members must use the same ID.
   const routerId = floatingRouterId || parseIpBytes(address)?.at(-1) || 255
   // An IPv6 address is no source only if it is deprecated.
   const options = address.includes(':') ? ' preferred_lft 0' : ''

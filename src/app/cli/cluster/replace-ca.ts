@@ -142,8 +142,8 @@ function setTrustedCas(bundle: string, { paths }: ClusterHost): void {
 }
 
 /**
- * Prepares a certificate from the new CA. Its key is new too, because the host that wrote the
- * member files has known the old key.
+ * Prepares a certificate from the new CA. Its key is new too, because another host may have known
+ * the old key: up to 0.11.0, one host could create the keys of all members.
  */
 async function prepareCertificate(authority: CertificateKeyPair, host: ClusterHost): Promise<void> {
   const { paths, settings } = host

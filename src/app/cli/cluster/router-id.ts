@@ -41,7 +41,7 @@ export function chooseRouterId(
   const inUse = statuses.find((status) => status?.floating === address)?.routerId
   if (typeof inUse === 'number') return inUse
   // A silent member may have had the address since 0.4.0, which used the last byte.
-  if (statuses.some((status) => status?.routerId === undefined)) return 0
+  if (statuses.includes(undefined)) return 0
   // Members that choose at once get the same ID. 37 is coprime to 255, so every byte counts.
   return 1 + [...(parseIpBytes(address) ?? [])].reduce((id, byte) => (37 * id + byte) % 255, 0)
 }

@@ -28,12 +28,12 @@ import { awaitVote } from './await-vote.ts'
 import { requireAuthority } from './ca-files.ts'
 import { connect, ownName, printChanges, retry, type ClusterHost } from './cluster-host.ts'
 import { backUpLocalData, discardLocalData, moveEtcdData } from './discard-local-data.ts'
-import { readEtcdVersion, requireCompatibleEtcd } from './etcd-version.ts'
+import { readEtcdVersion } from './etcd-version.ts'
 import { issueOwnCertificate, listenedAddresses, withPeerPort } from './form-cluster.ts'
 import { installSharedSettings } from './install-shared-settings.ts'
 import { adviseOnSettings } from './join-advice.ts'
 import { becomeMember, requireLocalAddress } from './join.ts'
-import { planOf, type MemberFile } from './plan.ts'
+import type { MemberSetup } from './member-setup.ts'
 import { readTemporaryAddresses, stableAddressFor } from './stable-addresses.ts'
 import { disableStockEtcd, hasUnits, printStartCommands, systemctl } from './units.ts'
 import type { TokenArgs, TokenJoinArgs } from './usage.ts'
@@ -105,13 +105,11 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   const members = parseMembers(reply.members)
   const etcdId = asString(reply.etcdId)
   // These steps may refuse the reply, and the server must then keep running with its data.
-  const file = await memberFileOf(reply, applicant, host)
-  // A server of 0.5.0 admits any version.
-  await requireCompatibleEtcd(etcdVersion, file)
+  const setup = await setupOf(reply, applicant, host)
   if (!isWitness) copySettings(asString(reply.settings), host)
   await disableStockEtcd(host)
   const isVoter = members.some((each) => each.name === self.name && each.joiningSince === undefined)
-  // A witness that joined with a member file has not recorded its ID.
+  // A witness that 0.11.0 or older set up from a member file has not recorded its ID.
   const isRenewal = isWitness && isVoter && hasEtcdData
   const isResumed = isRenewal || (hasClusterData && readIfPresent(paths.etcdId) === etcdId)
   if (!isResumed) {
@@ -121,7 +119,7 @@ export async function joinWithToken(args: TokenJoinArgs, host: ClusterHost): Pro
   }
   // Before etcd's settings exist, because from then on systemd may start etcd.
   writeOwnedFile(paths.etcdId, etcdId, PUBLIC_FILE_MODE)
-  printChanges(host, file, becomeMember(file, host.home))
+  printChanges(host, setup, becomeMember(setup, host.home))
   rmSync(paths.joinKey, { force: true })
   if (isWitness) rmSync(paths.caKey, { force: true })
   if (isRenewal) host.print('Renewed its certificate. A running etcd needs no restart.')
@@ -216,13 +214,14 @@ async function requestAdmission(
   }
 }
 
-async function memberFileOf(
+async function setupOf(
   reply: MemberReply,
   { ca, key, self, token }: Applicant,
   host: ClusterHost,
-): Promise<MemberFile> {
+): Promise<MemberSetup> {
   const members = parseMembers(reply.members)
-  const common = { name: self.name, state: 'existing', ...planOf(members, undefined), ca } as const
+  const servers = members.filter(({ isWitness }) => !isWitness)
+  const common = { name: self.name, members: servers, voters: members, etcdToken: 'cairn', ca }
   if (token.isWitness) return { ...common, key, cert: asString(reply.cert) }
   const authority = findAuthority(ca, asString(reply.caKey))
   if (authority === undefined) throw invalid("the server did not send the key of the token's CA")

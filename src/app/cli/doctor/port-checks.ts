@@ -20,7 +20,7 @@ const GRPC_OFFSET = 1_000
 const DAY_MS = 86_400_000
 /** The same period as in the alert `CairnCertificateExpiring`. */
 const EXPIRY_WARN_DAYS = 14
-const RENEW = 'Replace the certificate files, or run cairn cluster renew for cluster certificates.'
+const RENEW = 'Replace the certificate files, and then run systemctl reload cairn.'
 
 const ignore = (): void => undefined
 
@@ -114,7 +114,7 @@ export function adviseOnCertificate(code: string): string {
 }
 
 /** Returns a finding if a certificate has expired or expires soon. */
-export function checkExpiry(subject: string, endsAt: number): Finding | undefined {
+function checkExpiry(subject: string, endsAt: number): Finding | undefined {
   const days = (endsAt - Date.now()) / DAY_MS
   if (!(days < EXPIRY_WARN_DAYS)) return undefined
   const date = new Date(endsAt).toISOString().slice(0, 10)

@@ -1,6 +1,6 @@
 /**
  * Outside the server, an ALIAS is a TYPE65401 record in the generic form (RFC 3597), because BIND
- * and Cairn 0.9.0 read that. PowerDNS uses the same code for its aliases to any name, which Cairn
+ * reads that. PowerDNS uses the same code for its aliases to any name, which Cairn
  * treats like any unknown type.
  */
 import { tryParse } from '../../../kernel/try-parse.ts'

@@ -286,7 +286,7 @@ function contentOf(
   flags: number,
   sets: readonly RecordSet[],
 ): NodeContent {
-  // The addresses beside an ALIAS are only for secondaries and older releases.
+  // The addresses beside an ALIAS are only for secondaries.
   const hasAlias = findAliasTarget(sets) !== undefined
   const served = hasAlias ? sets.filter(({ type }) => !isAddressType(type)) : sets
   const compiled = served.map(({ type, ttl, values }) => {

@@ -16,7 +16,7 @@ const SECRET_BYTES_MIN = 16
 const KEY_NAME = /^(?=.{1,128}$)\w[\w-]{0,62}(?:\.[\w-]{1,63})*$/
 
 export interface ZoneKey {
-  /** `[ALGORITHM:]BASE64`. Release 0.9.0 keeps a key with an algorithm, but cannot read it. */
+  /** `[ALGORITHM:]BASE64`. */
   readonly secret: string
   /** Never empty: a key ends with its last zone. */
   readonly zones: readonly string[]
@@ -37,11 +37,6 @@ export function parseKeyName(text: string): string {
 
 export function parseKeySecret(text: string): Required<TsigSecret> {
   return parseTsigSecret(text, SECRET_BYTES_MIN)
-}
-
-/** Returns true for HMAC-SHA256 with 32 bytes, which is all that release 0.9.0 can use. */
-export function isGeneratedForm(secret: string): boolean {
-  return /^[A-Za-z\d+/]{43}=$/.test(secret)
 }
 
 /** The key is undefined if it was deleted. */

@@ -108,8 +108,8 @@ function remedyFor(
     return { advice, command: 'journalctl -u cairn -g cluster_certificate_not_renewed' }
   }
   if (subject === ETCD) {
-    const advice = 'Replace the files if you issue them yourself. Otherwise, on the first host'
-    return { advice, command: 'cairn cluster renew' }
+    const advice = `Replace the files if you issue them yourself. Otherwise, run on ${member}`
+    return { advice, command: 'journalctl -u cairn -g cluster_certificate_not_renewed' }
   }
   return {
     advice: 'Replace the certificate files, and then run',

@@ -157,7 +157,6 @@ test.each([
   ['has a stored ID', { floating: ADDRESS, routerId: 7 }, 7],
   ['has had the address since 0.4.0', { floating: ADDRESS, routerId: 0 }, 53],
   ['is silent', undefined, 53],
-  ['runs 0.4.0', { isReady: true }, 53],
   ['has another address', { floating: '192.0.2.54', routerId: 7 }, chooseRouterId(ADDRESS, [])],
 ])('the router ID suits a member that %s', (_, status, expected) => {
   const floatingRouterId = chooseRouterId(ADDRESS, [{ floating: '', routerId: 0 }, status])

@@ -1,11 +1,8 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { createAuthority } from '../../../../src/adapters/certificates/authority.ts'
 import { removeMember } from '../../../../src/app/cli/cluster/remove-member.ts'
-import { reissueAfterRemoval } from '../../../../src/app/cli/cluster/member-files/add-renew.ts'
 import { describeHost, type ClusterHost } from '../../../../src/app/cli/cluster/cluster-host.ts'
-import { initCluster } from '../../../../src/app/cli/cluster/member-files/init.ts'
 import { becomeMember } from '../../../../src/app/cli/cluster/join.ts'
 import { parseMembers } from '../../../../src/app/cluster/member-list.ts'
 import { MemberStore } from '../../../../src/app/cluster/member-store.ts'
@@ -13,6 +10,7 @@ import { listDirectory, readSettingsFiles } from '../../../../src/app/settings/f
 import { resolveSettings } from '../../../../src/app/settings/read.ts'
 import { CairnError } from '../../../../src/kernel/errors.ts'
 import { newTempDir } from '../../../contracts/temp-dir.ts'
+import { setupOf } from './member-setup.ts'
 
 const MEMBERS = parseMembers([{ text: 'a=127.0.0.11' }, { text: 'b=127.0.0.12' }])
 
@@ -28,8 +26,7 @@ async function newMember(): Promise<ClusterHost> {
   const dir = newTempDir()
   const file = join(dir, 'cairn.toml')
   writeFileSync(file, `[server]\ndata_dir = "${dir}/data"\n`)
-  const files = await initCluster({ servers: MEMBERS, witness: undefined }, file, new Date())
-  for (const own of files.slice(0, 1)) becomeMember(own, readHost(file).home)
+  becomeMember(await setupOf('a', MEMBERS), readHost(file).home)
   let members = MEMBERS
   let isLocked = false
   const stored = { value: '', revision: 0 }
@@ -50,24 +47,9 @@ async function newMember(): Promise<ClusterHost> {
 
 test('of two simultaneous removals, the one that would leave no server fails', async () => {
   const host = await newMember()
-  const results = await Promise.allSettled([
-    removeMember('b', host, reissueAfterRemoval),
-    removeMember('a', host, reissueAfterRemoval),
-  ])
+  const results = await Promise.allSettled([removeMember('b', host), removeMember('a', host)])
   expect(results).toMatchObject([
     { status: 'fulfilled' },
     { reason: { message: 'a is the last server of the cluster' } },
   ])
-})
-
-test('a removal on the host that wrote the member files keeps a CA replacement going', async () => {
-  const host = await newMember()
-  const next = await createAuthority(new Date())
-  const bundle = readFileSync(host.paths.ca, 'utf8') + next.cert
-  writeFileSync(host.paths.ca, bundle)
-  writeFileSync(host.paths.nextCaKey, next.key)
-
-  await removeMember('b', host, reissueAfterRemoval)
-  expect(readFileSync(host.paths.ca, 'utf8')).toBe(bundle)
-  expect(existsSync(host.paths.nextCaKey)).toBe(true)
 })

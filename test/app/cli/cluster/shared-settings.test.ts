@@ -7,7 +7,6 @@ import { ZoneFiles } from '../../../../src/adapters/dns/zone-files.ts'
 import {
   findZonesDir,
   installSharedSettings,
-  sharedSettingsNotice,
 } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
 import { adviseOnSettings } from '../../../../src/app/cli/cluster/join-advice.ts'
 import { readIfPresent } from '../../../../src/app/cluster/member-certificates.ts'
@@ -272,12 +271,6 @@ const sharedOn = (name: string, cores: number, memoryBytes: number) => {
 
 test('no shared setting has a default that depends on the host', () => {
   expect(sharedOn('a', 1, 2 ** 29)).toEqual(sharedOn('b', 64, 2 ** 36))
-})
-
-test('the notice for member files names what they lack', () => {
-  expect(sharedSettingsNotice(new Host().local.rows, 'a')).toBeUndefined()
-  const a = new Host({ 'cairn.toml': 'forward = ["10.0.0.2"]\n', 'zones/a.test.zone': ZONE })
-  expect(sharedSettingsNotice(a.local.rows, 'a')).toMatch(/dns.forward, zone files\n.* sync a$/)
 })
 
 test('a joining host learns which settings it lacks, and that it needs keepalived', async () => {

@@ -185,7 +185,6 @@ test("a site's keys are taken from BIND's file, unless they are weak", async () 
         types: ['A'],
         mayTransfer: true,
         algorithm: 'hmac-sha512',
-        minVersion: '0.10.0',
       },
     ],
   })

@@ -43,8 +43,11 @@ const COPIED_FILES = [
 
 const ALERT_RULES = 'grafana/alerts/cairn.rules.yml'
 
-/** The worker thread entry points, each bundled as a separate file. */
-const THREADS = [
+/**
+ * The modules that are loaded by their URL, each bundled as a separate file: the entry points of
+ * worker threads, and a module that is required on demand.
+ */
+const SEPARATE_MODULES = [
   'src/adapters/config-archive/metadata-worker.ts',
   'src/adapters/config-syntax/worker.ts',
   'src/adapters/dns/transfer/transfer-worker.ts',
@@ -55,6 +58,7 @@ const THREADS = [
   'src/adapters/probes/worker.ts',
   'src/adapters/sqlite/worker.ts',
   'src/adapters/threads/shared-worker.ts',
+  'src/app/settings/toml-positions.ts',
 ]
 
 /**
@@ -104,7 +108,8 @@ const rewriteUrls: Plugin = {
         (_all, target: string) => {
           const file = relative(ROOT, resolve(dirname(path), target))
           if (!file.endsWith('.ts')) return `new URL('./${file}', import.meta.url)`
-          if (!THREADS.includes(file)) throw new Error(`${path}: ${file} is not in THREADS`)
+          if (!SEPARATE_MODULES.includes(file))
+            throw new Error(`${path}: ${file} is not in SEPARATE_MODULES`)
           return `new URL('./${bundleNameOf(file)}.js', import.meta.url)`
         },
       )
@@ -145,7 +150,7 @@ const bundles = await Promise.all([
   }),
   build({
     ...OPTIONS,
-    entryPoints: THREADS.map((file) => ({ in: file, out: bundleNameOf(file) })),
+    entryPoints: SEPARATE_MODULES.map((file) => ({ in: file, out: bundleNameOf(file) })),
   }),
 ])
 const outputFiles = bundles.flatMap((bundle) => bundle.outputFiles)

@@ -314,7 +314,7 @@ export const PACKAGES: Readonly<Record<string, string | readonly string[]>> = {
   '@codemirror/search': 'src/console/',
   '@codemirror/state': 'src/console/',
   '@codemirror/view': 'src/console/',
-  '@exodus/bytes': ['src/adapters/dns/zone-text.ts', 'src/app/cli/read-text.ts', 'src/console/'],
+  '@exodus/bytes': ['src/adapters/dns/zone-text.ts', 'src/console/'],
   '@lezer/highlight': 'src/console/',
   '@peculiar/x509': 'src/adapters/certificates/',
   '@preact/signals': 'src/console/',

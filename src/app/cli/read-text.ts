@@ -1,7 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { closeSync, openSync, readSync } from 'node:fs'
-import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
-import { decodeZoneText } from '../../adapters/dns/zone-text.ts'
+import { decodeUnicode, decodeZoneText } from '../../adapters/dns/zone-text.ts'
 import { errorMessage, systemErrorCode } from '../../kernel/errors.ts'
 import type { SettingsError } from '../settings/toml.ts'
 
@@ -37,7 +36,7 @@ export function readText(
       what: "this is BIND's raw format; convert it: named-compilezone -f raw -j -o - ZONE FILE",
     }
   }
-  const decoded = escapesOthers ? decodeZoneText(bytes) : legacyHookDecode(bytes)
+  const decoded = escapesOthers ? decodeZoneText(bytes) : decodeUnicode(bytes)
   const text = decoded.replaceAll(/\r\n?/g, '\n')
   // The decoder turns invalid bytes into U+FFFD. UTF-16 without a byte order mark shows as NULs.
   const invalidAt = text.search(isUtf8(bytes) ? /\0/ : /[\0\uFFFD]/)

@@ -1,6 +1,8 @@
+import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
 import { parse, TomlError } from 'smol-toml'
 import { isOtherEncoding } from './utf8-check.ts'
-import { locateTomlKeys, type KeyPositions } from './toml-positions.ts'
+import type * as positions from './toml-positions.ts'
 import { parseDuration } from '../../kernel/duration.ts'
 import { parseSize } from '../../kernel/size.ts'
 import { parseTimeOfDay } from '../../kernel/time.ts'
@@ -9,7 +11,7 @@ import { parseTimeOfDay } from '../../kernel/time.ts'
 export interface TomlFile {
   readonly path: string
   readonly tables: Readonly<Record<string, unknown>>
-  readonly places: KeyPositions
+  readonly places: positions.KeyPositions
 }
 
 /** An error or warning about the settings, with its location. */
@@ -42,12 +44,12 @@ export function parseToml(
       unsafeKeyBehaviour: kind === 'data' ? 'keep' : 'throw',
       integersAsBigInt: 'asNeeded',
     })
-    let places: KeyPositions | undefined
+    let places: positions.KeyPositions | undefined
     return {
       path,
       tables,
       get places() {
-        return (places ??= locateTomlKeys(text, kind === 'data'))
+        return (places ??= loadPositions().locateTomlKeys(text, kind === 'data'))
       },
     }
   } catch (error) {
@@ -58,6 +60,16 @@ export function parseToml(
     const what = /\P{ASCII}/u.test(line) ? `${message}; ${LOOKALIKE_ADVICE}` : message
     return { where: `${path}:${error.line}:${error.column}`, what }
   }
+}
+
+/**
+ * Loads the second TOML parser, which finds positions. Every command reads the settings, but few
+ * need a position, and a static import would add several milliseconds to the start of each.
+ */
+function loadPositions(): typeof positions {
+  const path = fileURLToPath(new URL('./toml-positions.ts', import.meta.url))
+  // oxlint-disable-next-line typescript/no-unsafe-return
+  return createRequire(import.meta.url)(path)
 }
 
 /** Word processors and input methods substitute similar characters for TOML's punctuation. */

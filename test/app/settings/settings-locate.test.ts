@@ -1,5 +1,6 @@
 import { array, assert, constantFrom, oneof, property, string } from 'fast-check'
 import { expect, test } from 'vitest'
+import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { locateTomlKeys } from '../../../src/app/settings/toml-positions.ts'
 
 const TEXT = `# a comment with key = "value"
@@ -43,6 +44,23 @@ test('text inside strings is not treated as a key', () => {
 test('a byte order mark and Windows line ends do not hide a key', () => {
   const places = locateTomlKeys('\uFEFF[dns]\r\nport = 1\r\n')
   expect(places.get('dns.port')).toEqual({ line: 2, column: 1, value: { line: 2, column: 8 } })
+})
+
+test('valid settings are read without looking for positions, which would slow every command', () => {
+  const file = {
+    path: 'cairn.toml',
+    tables: {
+      dns: { ttl: '5s' },
+      bridge: { old: { url: 'a' } },
+      notify: { team: { url: 'https://hooks.example/' } },
+    },
+    get places(): never {
+      throw new Error('looked for a position')
+    },
+  }
+  const { mistakes, rows } = resolveSettings({ file, env: {}, flags: [] }, { name: 'a', cores: 2 })
+  expect(mistakes).toEqual([])
+  expect(() => rows.find(({ key }) => key === 'dns.ttl')?.origin).toThrow('looked for a position')
 })
 
 test('terminates on any input', () => {

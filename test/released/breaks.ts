@@ -70,10 +70,6 @@ export const BREAKS: readonly Break[] = [
     upgradeStep: 'and the field `minVersion` of a zone key | The [steps before a rollback]',
     responseFields: ['GET /cairn/v1/zone/keys keys[].minVersion'],
   },
-  {
-    upgradeStep: '| The parameter `trials` of POST `/cairn/v1/definitions/impact` | `wait=true`',
-    responseFields: ['POST /cairn/v1/definitions/impact rollouts'],
-  },
 ]
 
 /** Lists the parts of one kind of fixture that the breaks name. */

@@ -120,7 +120,7 @@ export class SharedSettingsSource {
       void audit.log(grant, 'shared_settings_read', member, 'done')
       return packed
     }
-    const reason = asString(error) || 'it is unreachable, or older than 0.4.0'
+    const reason = asString(error) || 'it is unreachable'
     throw new CairnError('unavailable', `cannot copy from ${member}: ${reason}`)
   }
 

@@ -24,7 +24,7 @@ export interface Me {
   readonly dns: { readonly address: string; readonly port: number }
   /** False if `grpc.port` is `off`. */
   readonly hasGrpc: boolean
-  /** The caller's address as the server sees it. Since 0.10.0. */
+  /** The caller's address as the server sees it. */
   readonly clientAddress?: string
   /** Whether the caller may read the service in `serviceName`. Absent without that parameter. */
   readonly mayReadService?: boolean
@@ -59,7 +59,7 @@ export interface User {
   /** The user's roles, which may include `admin`. */
   readonly roles: readonly string[]
   readonly password: boolean
-  /** An opaque value that changes with the password. Absent before 0.4.0. */
+  /** An opaque value that changes with the password. */
   readonly passwordVersion?: string
   /** Present if the user has a single sign-on account. */
   readonly sso?: true
@@ -126,11 +126,11 @@ export interface AccessResponse {
   readonly anonymousRoles: readonly string[]
   readonly onlyByAnonymous: readonly AccessRecordJson[]
   readonly refused: readonly AccessRecordJson[]
-  /** The clients that `access.require_tls` would refuse. Since 0.7.0. */
+  /** The clients that `access.require_tls` would refuse. */
   readonly withoutTls?: readonly AccessRecordJson[]
-  /** The members that `withoutTls` does not cover, such as those before 0.7.0. */
+  /** The members that `withoutTls` does not cover. */
   readonly silentOnTls?: readonly string[]
-  /** Roles that may have been granted for a namespace that was since deleted. Since 0.6.0. */
+  /** Roles that may have been granted for a namespace that was since deleted. */
   readonly leftoverGrants?: readonly LeftoverGrantJson[]
   /** Anonymous roles that grant access to namespaces which require authentication. */
   readonly gaps: readonly { readonly role: string; readonly namespaces: readonly string[] }[]
@@ -155,9 +155,9 @@ export interface AccessRecordJson {
   readonly does: 'reads' | 'writes'
   /** A `DenialReason` of the member that denied the requests. Absent if they were allowed. */
   readonly why?: string | undefined
-  /** The service or config of the latest denial, as a permission names it. Since 0.6.0. */
+  /** The service or config of the latest denial, as a permission names it. */
   readonly resource?: string | undefined
-  /** Present for a client without TLS, whose user and operation are unknown. Since 0.7.0. */
+  /** Present for a client without TLS, whose user and operation are unknown. */
   readonly protocol?: 'http' | 'grpc'
   readonly last: string
 }
@@ -195,6 +195,5 @@ export interface NamespaceAliasResponse {
 }
 
 export interface RoleChangeResponse {
-  /** Absent before 0.5.0. */
   readonly changed?: boolean
 }

@@ -10,7 +10,7 @@ export interface ObservationJson {
     readonly member: string | null
   }[]
   readonly silentMembers: readonly string[]
-  /** The members whose release records no lookups. Only a server of 0.10.0 can have any. */
+  /** Always empty. The commands of 0.11.0 fail without this field, and meet it in an upgrade. */
   readonly outdatedMembers: readonly string[]
 }
 
@@ -33,9 +33,9 @@ export interface CallerJson {
 
 /** Why a name may be in use although no lookup was observed. */
 export interface BlindSpotsJson {
-  /** When the name was added, if that is within the period. Since 0.11.0. */
+  /** When the name was added, if that is within the period. */
   readonly addedAt?: string | undefined
-  /** Present if a secondary serves the name's zone, and answers lookups itself. Since 0.11.0. */
+  /** Present if a secondary serves the name's zone, and answers lookups itself. */
   readonly hasSecondaries?: true | undefined
 }
 

@@ -13,7 +13,7 @@ export interface ClusterResponse {
   readonly members: readonly MemberJson[]
   /** The `host:port` of each server's HTTP API, by member name. Empty in standalone mode. */
   readonly httpAddresses: Readonly<Record<string, string>>
-  /** Present if this member has `access.require_tls`. Since 0.7.0. */
+  /** Present if this member has `access.require_tls`. */
   readonly requiresTls?: true
   readonly health: ClusterHealthJson
   /** Empty without `cluster.floating_address`. Has two entries while that setting is changed. */
@@ -67,7 +67,7 @@ export interface MemberJson {
   /** The state of the member's Cairn server, or null if the member runs only etcd. */
   readonly server: 'STARTING' | 'UP' | 'SUSPICIOUS' | 'DOWN' | 'ISOLATION' | null
   readonly version: string | null
-  /** The abbreviated Git commit, or null if not reported, as by releases before 0.3.0. */
+  /** The abbreviated Git commit, or null if not reported. */
   readonly commit: string | null
   /** The member's Raft role, or null if etcd is external. */
   readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable' | null

@@ -153,13 +153,12 @@ export interface ConfigVersion extends Omit<ReleaseInfo, 'md5' | 'number' | 'typ
    * `tag:NAME` (clients with that tag).
    */
   readonly of: string
-  /** The config's attributes when this version was replaced, or deleted it. Since 0.6.0. */
+  /** The config's attributes when this version was replaced, or deleted it. */
   readonly about?:
     | {
         readonly app: string
         readonly description: string
         readonly labels: readonly string[]
-        /** This field and the next two exist since 0.10.0. */
         readonly use?: string
         readonly effect?: string
         readonly schema?: string

@@ -62,7 +62,6 @@ export interface RecordChangeResponse extends Partial<RiskReport> {
   readonly counts: { readonly added: number; readonly changed: number; readonly removed: number }
   /** With `wait=true`, the members that have not confirmed that they serve the change. */
   readonly missedMembers: readonly string[]
-  /** Since 0.10.0. */
   readonly warnings?: readonly ChangeWarning[]
 }
 

@@ -82,7 +82,6 @@ export interface ApiResponses {
   'DELETE /instance/override': services.OverrideResponse
   'GET /hosts': hosts.HostListResponse
   'GET /host': hosts.HostResponse
-  'POST /host/drain': hosts.HostDrainResponse
   'DELETE /host/drain': hosts.HostDrainResponse
   'POST /hosts/drain': hosts.WholeHostDrainResponse
   'DELETE /hosts/drain': hosts.WholeHostDrainResponse

@@ -162,7 +162,7 @@ export interface InstanceJson {
   } | null
   /**
    * The values that an operator has overridden (`set`) and those that the client registered
-   * (`client`), or null without an override. Older servers omit this field.
+   * (`client`), or null without an override.
    */
   readonly override?: OverrideJson | null | undefined
   /** The instance's share of DNS answers, from 0 to 1. */
@@ -184,7 +184,7 @@ export interface InstanceJson {
         readonly agent?: string | undefined
         /**
          * True while the connection is open, on any member. Deregistering the instance over HTTP
-         * then does not remove it. Older servers omit this field.
+         * then does not remove it.
          */
         readonly isConnected?: boolean | undefined
       }
@@ -414,7 +414,7 @@ export interface ServiceClientsResponse {
   readonly clients: readonly {
     readonly ip: string
     readonly port: number
-    /** The address that a gRPC client reports as its own, if that is not `ip`. Since 0.8.0. */
+    /** The address that a gRPC client reports as its own, if that is not `ip`. */
     readonly reportedIp?: string | undefined
     readonly app: string
     readonly agent: string

@@ -90,8 +90,8 @@ async function runCommand(
       })
       // Resolve file arguments relative to the caller's directory.
       process.chdir(callerDirectory() || '.')
-      const { withFailover } = await import('./remote/api-client.ts')
-      process.exitCode = await withFailover(context.servers, () => command.job(context))
+      const { runWithServers } = await import('./remote/api-client.ts')
+      process.exitCode = await runWithServers(context.servers, () => command.job(context))
     } else if (command.kind === 'backup') {
       const { makeBackup } = await import('./cli/backup/make-backup.ts')
       await makeBackup(command, writeLine)

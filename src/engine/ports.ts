@@ -22,7 +22,6 @@ import type { GroupName, NamespaceId } from '../core/registry/ids.ts'
 import type { NamespaceInfo } from '../core/registry/namespaces.ts'
 import type { ServiceRef, Snapshot } from '../core/registry/state.ts'
 import type { WebhookTransport } from '../core/notify/webhook.ts'
-import type { Metadata } from '../core/registry/instance.ts'
 import type { SecondarySerial } from '../core/dns/transfer/secondary-serial.ts'
 import type { MemberObservation } from '../core/dns/callers/name-use.ts'
 import type { CallerTable } from '../core/dns/callers/caller-table.ts'
@@ -329,8 +328,6 @@ export interface RemoteRegistry extends Disposable {
    * Never rejects. Absent if the registry cannot be asked.
    */
   checkServer?(): Promise<string | undefined>
-  /** Reads a service's metadata if the remote registry is a Cairn. Otherwise returns undefined. */
-  cairnMetadata(service: ServiceRef): Promise<Metadata | undefined>
   /** Opens a connection for one namespace, and reconnects whenever it is lost. */
   connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection
   /** Lists the remote clients that subscribe to a service, excluding bridges. */

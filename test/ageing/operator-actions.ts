@@ -79,11 +79,9 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
         ['POST /cairn/v1/instance/drain', { ...beating, nacos: 'true' }],
         ['DELETE /cairn/v1/instance/drain', beating],
       ],
-      [['POST /cairn/v1/host/drain', fixed]],
-      [['POST /cairn/v1/host/drain', { ...beating, keep: 'true' }]],
       [
         ['POST /nacos/v1/ns/instance', restarting],
-        ['POST /cairn/v1/host/drain', { ...restarting, keep: 'true' }],
+        ['POST /cairn/v1/hosts/drain', { ip, keep: 'true' }],
         ['DELETE /nacos/v1/ns/instance', restarting],
         ['DELETE /cairn/v1/host/drain', restarting],
       ],

@@ -63,10 +63,6 @@ export class TestRegistry implements RemoteRegistry {
       if (connection.services.has(serviceId(ref))) this.#push(connection, ref)
   }
 
-  async cairnMetadata(): Promise<undefined> {
-    return undefined
-  }
-
   cut(): void {
     this.#isUp = false
     for (const { hears, services } of this.#connections) {

@@ -37,6 +37,78 @@ interface Break extends Partial<BrokenParts> {
 
 export const BREAKS: readonly Break[] = [
   {
+    upgradeStep:
+      'If a script uses an old command such as `cairn drain` or `cairn policy`, change it as the table "Removed" says.',
+    commands: [
+      'access close',
+      'checks db',
+      'deploy admin@10.0.0.1 --back',
+      'deregister orders 10.0.0.7:8080',
+      'drain orders 10.0.0.7:8080',
+      'namespace alias prod live',
+      'notify status',
+      'override orders 10.0.0.7:8080 --weight 2',
+      'policy web ttl=5s',
+      'role forbid deploy prod:*:config/* rw',
+      'role give ops deploy',
+      'role take ops deploy',
+      'undrain orders 10.0.0.7:8080',
+      'user key ops',
+      'user password ops',
+    ],
+  },
+  {
+    upgradeStep: '| POST `/cairn/v1/host/drain` | POST `/cairn/v1/hosts/drain` for a host',
+    routes: ['POST /cairn/v1/host/drain'],
+  },
+  {
+    upgradeStep: 'A missing value is `null` instead of `""`',
+    transcript: [
+      {
+        command: 'cairn record show nas.corp.example -o json',
+        before:
+          '"owner":"","note":"storage","source":"stored","zone":"corp.example.","served":true,"lastAskedAt":""',
+        after:
+          '"owner":null,"note":"storage","source":"stored","zone":"corp.example.","served":true,"lastAskedAt":null',
+      },
+    ],
+  },
+  {
+    upgradeStep: 'If a script splits piped tables or matches their words, read `-o json` instead.',
+    transcript: [
+      {
+        command: 'cairn host undrain 127.0.1.7 -o json',
+        before: ':80"]',
+        after: ':80","ended --keep for 127.0.1.7"]',
+      },
+      {
+        command: 'cairn host drain 127.0.1.1 --keep --yes -o json',
+        before: ':80"]',
+        after: ':80","instances that register on 127.0.1.1 are drained for the next 7 days"]',
+      },
+      {
+        command: 'cairn record show git.outage.example',
+        before: 'forge.nacos.',
+        after: 'forge.nacos.  target has no healthy instance',
+      },
+      {
+        command: 'cairn record show wiki.outage.example',
+        before: 'absent.nacos.',
+        after: 'absent.nacos.  target missing',
+      },
+      {
+        command: 'cairn record list --zone outage.example',
+        before: 'forge.nacos.',
+        after: 'forge.nacos.  target has no healthy instance',
+      },
+      {
+        command: 'cairn record list --zone outage.example',
+        before: 'absent.nacos.',
+        after: 'absent.nacos.  target missing',
+      },
+    ],
+  },
+  {
     upgradeStep: '| `cairn server --print-config` | `cairn settings` |',
     commands: ['--print-config'],
   },

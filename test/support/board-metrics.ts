@@ -83,7 +83,7 @@ export async function countsOnDashboards(port: number): Promise<Counts> {
   }
 }
 
-/** Returns the same counts from the output of `cairn services -o json`. */
+/** Returns the same counts from the output of `cairn service list -o json`. */
 export function countsOfCommand(json: string): Counts {
   const rows = JSON.parse(json) as readonly { instances: number; status: string }[]
   return {

@@ -4,7 +4,7 @@ import { readCommand } from '../../src/app/cli/parse-command.ts'
 import { createSafeOutput } from '../../src/app/cli/safe-output.ts'
 import { readIfPresent } from '../../src/app/cluster/member-certificates.ts'
 import { readHostFacts } from '../../src/app/host-facts.ts'
-import { withFailover } from '../../src/app/remote/api-client.ts'
+import { runWithServers } from '../../src/app/remote/api-client.ts'
 import { listDirectory } from '../../src/app/settings/files.ts'
 import { ownEnvironment, runCairn, type CairnRunResult } from './server.ts'
 
@@ -49,7 +49,7 @@ async function runJob(
   )
   try {
     const context = createCommandContext(command, env, { ...output, waitForSignal })
-    result.code = await withFailover(context.servers, () => command.job(context))
+    result.code = await runWithServers(context.servers, () => command.job(context))
   } catch (error) {
     const { text, exitCode } = describeCommandFailure(error)
     output.writeStderr(text)

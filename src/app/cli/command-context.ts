@@ -4,6 +4,7 @@ import { hasOperatorKey, localServerFirst, withKey } from '../server/operator-ke
 import { localServerUrl } from './local-server-url.ts'
 import type { Command } from './parse-command.ts'
 import { InvalidSettingsError } from './exit-codes.ts'
+import { jsonToYaml } from './format-output.ts'
 import type { LocalSettings, CommandContext } from './command-types.ts'
 import type { Env } from '../settings/read.ts'
 import { formatSettingsErrors } from '../settings/show.ts'
@@ -24,7 +25,7 @@ const UNRELATED_SECTION = /^(?!http\.|server\.)[a-z]+\./
  * errors may affect the server's address.
  */
 export function createCommandContext(
-  { settings, rows, file, urls, mistakes }: CommandInput,
+  { settings, rows, file, urls, mistakes, isYaml }: CommandInput,
   env: Env,
   io: Pick<CommandContext, 'write' | 'writeContent' | 'writeStderr' | 'waitForSignal' | 'ask'>,
 ): CommandContext {
@@ -44,6 +45,7 @@ export function createCommandContext(
   let isWarned = mistakes.every(({ isInSecretFile }) => isInSecretFile === true)
   return {
     ...io,
+    write: isYaml ? (json) => io.write(jsonToYaml(json)) : io.write,
     zone,
     servers,
     isServerKnown: urls.length > 0 || hasSettings || hasOperatorKey(server.dataDir),

@@ -78,10 +78,11 @@ export function normalizeFlags(
 
 /** The output formats that `--output` accepts. */
 export const FORMATS = ['table', 'json', 'yaml'] as const
-export type Format = (typeof FORMATS)[number]
+/** What a command prints. For `-o yaml` it prints JSON, which `jsonToYaml` converts. */
+export type Format = 'table' | 'json'
 
 export function formatIn(flags: FlagValues<'output'>): Format {
-  return FORMATS.find((format) => format === flags.get('output')) ?? 'table'
+  return (flags.get('output') ?? 'table') === 'table' ? 'table' : 'json'
 }
 
 /** Returns the error message for a missing or unknown subcommand. */

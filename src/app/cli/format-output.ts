@@ -2,10 +2,14 @@ import type { Format } from './flags.ts'
 import { formatTerminalTable } from './terminal-table.ts'
 import { findTerminal, humanize, paint, wrapText } from './terminal.ts'
 import { CONTROL_CHARACTERS } from '../../kernel/command-line.ts'
+import { isObject, parseJson } from '../../kernel/json.ts'
 
-/** One record of command output, printed as a table row or as an item of a JSON or YAML list. */
+/**
+ * One record of command output, printed as a table row or as an item of a JSON list. A row that is
+ * also printed as JSON must keep the API's values. A table leaves null empty, and joins a list.
+ */
 export type OutputRow = Readonly<
-  Record<string, string | number | boolean | readonly string[] | readonly object[]>
+  Record<string, string | number | boolean | null | readonly string[] | readonly object[]>
 >
 
 /** Table column headings by field name. */
@@ -13,7 +17,7 @@ export type Headings = Readonly<Record<string, string>>
 
 /**
  * Formats rows for output. A table's column headings are the field names, unless `headings` has a
- * clearer one. JSON and YAML always use the field names, which are stable.
+ * clearer one. JSON always uses the field names, which are stable.
  */
 export function formatRows(
   rows: readonly OutputRow[],
@@ -21,14 +25,7 @@ export function formatRows(
   headings: Headings = {},
 ): string {
   if (format === 'json') return formatJson(rows)
-  if (format === 'yaml') return rows.length === 0 ? '[]\n' : rows.map(yamlItem).join('')
   return formatTable(rows, headings)
-}
-
-/** Formats a row as a YAML list item. Values are written as JSON, which is valid YAML. */
-function yamlItem(row: OutputRow): string {
-  const lines = Object.entries(row).map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
-  return `- ${lines.join('\n  ')}\n`
 }
 
 function formatTable(rows: readonly OutputRow[], headings: Headings): string {
@@ -57,7 +54,7 @@ function cellsOf(row: OutputRow, names: readonly string[]): readonly string[] {
   return names.map((name) => sanitizeForTerminal(formatCell(row[name] ?? '')))
 }
 
-function formatCell(value: OutputRow[string]): string {
+function formatCell(value: NonNullable<OutputRow[string]>): string {
   if (typeof value !== 'object') return String(value)
   return value.map((item) => (typeof item === 'string' ? item : JSON.stringify(item))).join()
 }
@@ -78,12 +75,30 @@ export function formatJson(value: unknown): string {
   return `${JSON.stringify(value, undefined, 2)}\n`
 }
 
+/**
+ * Converts what a command has printed as JSON to YAML, so that both formats have the same data.
+ * Each field of the outermost objects gets a line. Its value stays JSON, which is valid YAML.
+ * A stream, which has one unindented object on each line, becomes the items of a list.
+ * Any other text stays as it is.
+ */
+export function jsonToYaml(json: string): string {
+  const isStream = json.startsWith('{"')
+  const data = parseJson(isStream ? `[${json.trim().replaceAll('\n', ',')}]` : json)
+  if (data === undefined) return json
+  if (!Array.isArray(data) || data.length === 0) return `${toYamlLines(data).join('\n')}\n`
+  return data.map((item: unknown) => `- ${toYamlLines(item).join('\n  ')}\n`).join('')
+}
+
+function toYamlLines(data: unknown): readonly string[] {
+  const fields = isObject(data) && !Array.isArray(data) ? Object.entries(data) : []
+  if (fields.length === 0) return [JSON.stringify(data)]
+  return fields.map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
+}
+
 /** Formats one object. As a table, it has a line for each value or list item that is not empty. */
 export function formatObject(fields: object, format: Format): string {
   if (format === 'json') return formatJson(fields)
   const entries = Object.entries<unknown>({ ...fields })
-  if (format === 'yaml')
-    return entries.map(([name, value]) => `${name}: ${JSON.stringify(value ?? null)}\n`).join('')
   const screen = findTerminal()
   const indent = Math.max(...entries.map(([name]) => name.length)) + 2
   const lines = entries.flatMap(([name, value]) => {

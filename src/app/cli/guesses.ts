@@ -4,8 +4,8 @@ import { didYouMean } from '../settings/suggest.ts'
 const GUESSES: Readonly<Record<string, RegExp>> = {
   'service list': /^(?:ls|list|ps|svc|catalog)$/,
   'service show SERVICE':
-    /^(?:show|describe|inspect|check|service (?:status|health|checks?|info))$/,
-  'service set SERVICE KEY=VALUE': /^(?:ttl|route|service (?:edit|policy|ttl))$/,
+    /^(?:show|describe|inspect|checks?|service (?:status|health|checks?|info))$/,
+  'service set SERVICE KEY=VALUE': /^(?:ttl|route|policy|service (?:edit|policy|ttl))$/,
   'service set SERVICE split=version=v2:5': /^canary (?:start|add|create|set)$/,
   'instance list SERVICE': /^(?:service instances|instance (?:show|get|describe|status))$/,
   'instance add SERVICE ADDRESS:PORT': /^(?:service|instance) register$/,

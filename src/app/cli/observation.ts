@@ -14,11 +14,10 @@ import { humanize } from './terminal.ts'
 
 /** Lists why lookups after the time `after`, in Unix ms, may be missing. */
 export function listUnknowns(observation: ObservationJson, after = 0): readonly string[] {
-  const { silentMembers, outdatedMembers } = observation
+  const { silentMembers } = observation
   const gaps = observation.gaps.filter(({ to }) => Date.parse(to) > after)
   return [
     ...silentMembers.map((name) => `member ${name} did not answer, so its lookups are unknown`),
-    ...outdatedMembers.map((name) => `member ${name} runs a release that records no lookups`),
     ...gaps.map(({ from, to, member }) => {
       const server = member === null ? 'the server' : `member ${member}`
       return humanize(`${server} was down or has lost its lookups between ${from} and ${to}`)

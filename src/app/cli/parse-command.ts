@@ -27,7 +27,7 @@ import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
 import { isOn, checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
-import { formatRows } from './format-output.ts'
+import { formatJson, jsonToYaml } from './format-output.ts'
 import { BACKUP_USAGE, RESTORE_USAGE } from './local-commands.ts'
 import { OUTPUT_FLAG, parseArguments } from './define-command.ts'
 
@@ -76,6 +76,8 @@ export type Command =
     })
   | (Runnable<'job'> & {
       readonly job: CommandJob
+      /** True for `-o yaml`, for which the job's JSON must be converted. */
+      readonly isYaml: boolean
       readonly urls: readonly string[]
       /** Errors in the settings. Each invalid setting has fallen back to its default. */
       readonly mistakes: readonly SettingsError[]
@@ -149,7 +151,7 @@ export function readCommand(context: CliContext): Command {
     const job = spec.parse(args, options, context.env)
     return typeof job === 'string'
       ? usageError([job], command)
-      : { kind: 'job', ...runnable, job, urls, mistakes: errors }
+      : { kind: 'job', ...runnable, job, urls, mistakes: errors, isYaml: isYaml(options) }
   }
   if (!parsed.switches.has('check-config')) return { kind: 'serve', ...runnable }
   const files = [...(file === undefined ? [] : [file]), ...loaded.dropIns]
@@ -203,13 +205,16 @@ function printSettings(
   const error = checkFlagValues(OUTPUT_FLAG, flags)
   if (error !== undefined) return usageError([error], 'settings')
   const list = rows.map(({ key, formatted, isSecret, origin }) => {
-    return { name: key, value: isSecret ? '' : formatted, isSecret, from: origin }
+    return { name: key, value: isSecret ? null : formatted, isSecret, from: origin }
   })
   const toml = `${formatEffectiveSettings(rows)}${formatSettingsWarnings(warnings)}`
-  return {
-    kind: 'print',
-    text: formatIn(flags) === 'table' ? toml : formatRows(list, formatIn(flags)),
-  }
+  if (formatIn(flags) === 'table') return { kind: 'print', text: toml }
+  const json = formatJson(list)
+  return { kind: 'print', text: isYaml(options) ? jsonToYaml(json) : json }
+}
+
+function isYaml(options: ReadonlyMap<string, string>): boolean {
+  return normalizeFlags(OUTPUT_FLAG, options).get('output') === 'yaml'
 }
 
 function backupCommand(

@@ -1,4 +1,4 @@
-import { undefinedIfDenied, undefinedIfNotFound } from './nacos-session.ts'
+import { undefinedIfDenied } from './nacos-session.ts'
 import { RemoteNacos, type RemoteNacosOptions } from '../../adapters/bridge/remote-nacos.ts'
 import { instanceFromHost } from '../../client/json.ts'
 import type { CatalogCounts } from '../../core/bridge/service-count-check.ts'
@@ -10,7 +10,7 @@ import {
   type GroupName,
   type NamespaceId,
 } from '../../core/registry/ids.ts'
-import { asObject, asString } from '../../kernel/json.ts'
+import { asString } from '../../kernel/json.ts'
 import { groupedName, type ServiceRef } from '../../core/registry/state.ts'
 import type {
   ConfigMirrorListener,
@@ -27,8 +27,6 @@ import type { RemoteServiceName } from './nacos-forms.ts'
 import { isCairn, NAMESPACE_LIST_RESOURCE, openNacos, type NacosReadApi } from './nacos-http.ts'
 import { NacosConfigSource } from './nacos-config-source.ts'
 import { BRIDGE_APP_NAME, type RemoteServiceRef } from '../../core/bridge/remote-instance.ts'
-import type { Metadata } from '../../core/registry/instance.ts'
-import type { RawService } from './nacos-responses.ts'
 
 const NAMESPACES_ADVICE = 'set namespaces = ["public", "ID", ...] in [bridge.NAME]'
 const ACCESS_LOST =
@@ -97,13 +95,6 @@ export class NacosRegistry implements RemoteRegistry {
   async checkServer(): Promise<string | undefined> {
     const isRemoteCairn = await this.#detectCairn().catch(() => false)
     return isRemoteCairn ? this.#server.checkServer() : undefined
-  }
-
-  async cairnMetadata(ref: ServiceRef): Promise<Metadata | undefined> {
-    if (!(await this.#detectCairn())) return undefined
-    const response = this.#server.read('/v1/ns/service', { ...remoteNameOf(ref) })
-    const { metadata } = asObject<RawService>(await response.catch(undefinedIfNotFound))
-    return new Map(Object.entries(asObject(metadata)).map(([key, text]) => [key, asString(text)]))
   }
 
   connect(namespace: NamespaceId, listener: RemoteListener): RemoteConnection {
@@ -198,7 +189,6 @@ export function unavailableRegistry(reason: string): RemoteRegistry {
     namespaces: fail,
     services: fail,
     countServices: fail,
-    cairnMetadata: fail,
     subscribers: fail,
     mirrorConfigs: () => ({
       about: fail,

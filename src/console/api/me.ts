@@ -62,7 +62,6 @@ export function signIn(username: string, password: string): Promise<void> {
 }
 
 export async function startSession(form: ApiParams): Promise<void> {
-  // A member of an older version returns no session, and its cookie needs no secret.
   const { session, ...answer } = await callRoute('POST /login', form)
   batch(() => {
     saveSession(session)

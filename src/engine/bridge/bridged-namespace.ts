@@ -77,7 +77,7 @@ export class BridgedNamespace implements Disposable {
   readonly #subscribeQueue = new Set<TrackedService>()
   /** Services whose local instances are waiting to be exported. */
   readonly #exportQueue = new Set<TrackedService>()
-  readonly #remote: Pick<RemoteRegistry, 'connect' | 'cairnMetadata'>
+  readonly #remote: Pick<RemoteRegistry, 'connect'>
   readonly #dubbo: DubboConfigs
   readonly #firstLists = new InitialImport()
   /**
@@ -96,8 +96,6 @@ export class BridgedNamespace implements Disposable {
    * Incremented on each connection change, so that responses from an older connection are ignored.
    */
   #epoch = 0
-  /** Whether the lists on the current connection carry verdicts. */
-  #hasVerdicts = false
 
   constructor(
     id: NamespaceId,
@@ -299,11 +297,7 @@ export class BridgedNamespace implements Disposable {
   async #subscribe(connection: RemoteConnection, tracked: TrackedService): Promise<void> {
     const epoch = this.#epoch
     try {
-      const { ref, routes, isImported } = tracked.service
-      if (isImported && !this.#hasVerdicts)
-        routes.setMetadata(await this.#remote.cairnMetadata(ref))
-      if (epoch !== this.#epoch) return
-      await connection.subscribe(ref)
+      await connection.subscribe(tracked.service.ref)
     } catch (error) {
       if (epoch !== this.#epoch) return
       if (isRejected(error)) this.#initialExport.delete(tracked.service.exported)
@@ -361,7 +355,6 @@ export class BridgedNamespace implements Disposable {
     const tracked = this.#services.get(serviceId(ref))
     if (tracked === undefined) return
     if (listed.length === 0) this.#deps.countCheck.recordEmptyService()
-    this.#hasVerdicts ||= listed[0]?.verdict !== undefined
     tracked.service.onRemoteList(listed, errors)
     if (tracked.subscribeAt !== Infinity) {
       const dueAt = this.#deps.clock.now() + this.#routeRefetchMs(tracked)
@@ -371,13 +364,12 @@ export class BridgedNamespace implements Disposable {
   }
 
   #routeRefetchMs({ service }: TrackedService): number {
-    return service.isImported ? service.routes.refetchMs(this.size) : Infinity
+    return service.isImported ? service.routes.refetchMs : Infinity
   }
 
   #open(server: string): Promise<void> {
     const { clock } = this.#deps
     this.#epoch += 1
-    this.#hasVerdicts = false
     this.#firstLists.begin(clock.now())
     this.#listsAfterFailure = undefined
     this.#state.open(server)

@@ -225,7 +225,8 @@ export class ImportedService {
   onRemoteList(listed: readonly RemoteInstance[], errors: readonly string[]): void {
     if (this.#remoteList === undefined) this.#recordFirstList(listed)
     else this.#follower?.record(this.#remoteList, listed)
-    this.#remoteList = this.routes.accept(listed, this.#deps.clock.now())
+    this.#remoteList = listed
+    this.routes.recordList(listed, this.#deps.clock.now())
     this.#disconnectedSince = undefined
     this.#parseError = errors[0]
     this.compareMarks()

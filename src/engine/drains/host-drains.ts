@@ -1,4 +1,4 @@
-import { HOST_MARK, withoutDrains } from '../../core/registry/drain-marks.ts'
+import { HOST_MARK } from '../../core/registry/drain-marks.ts'
 import { isHostDrained, hasSameDrains } from '../../core/registry/drain-reasons.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
@@ -85,9 +85,7 @@ export class HostDrains {
     const rule = keeps ? await hostRules.add(grant, host, present) : undefined
     // An instance may have registered while the rule was being stored.
     if (keeps) targets = await this.#scan(grant, select)
-    const instances = await this.#changeEach(grant, targets, (one, key) =>
-      this.beginAt(one, key, false),
-    )
+    const instances = await this.#changeEach(grant, targets, (one, key) => this.#beginAt(one, key))
     return { instances, isRuleChanged: rule?.isChanged === true, keptUntil: rule?.until }
   }
 
@@ -109,24 +107,16 @@ export class HostDrains {
     }
   }
 
-  /**
-   * Drains one instance as part of its host. With `keeps`, the drain also covers the next ephemeral
-   * instances with its service and port. Returns true if anything has changed.
-   */
-  async beginAt(grant: Grant<WriteService>, key: InstanceKey, keeps: boolean): Promise<boolean> {
-    const { registry, naming, addressRules } = this.#deps
+  /** Drains one instance as part of its host. Returns true if anything has changed. */
+  async #beginAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    const { registry, naming } = this.#deps
     const before = registry.find(grant.action.service, key)
     if (before === undefined) return false
-    const { kind, copiedFrom, enabled } = withoutDrains(before)
-    // A kept address would replace the override that keeps a disabled one offline.
-    const mayKeep = keeps && kind === 'ephemeral' && copiedFrom === undefined && enabled
-    // The durable write can fail, so it goes first.
-    const isKept = mayKeep && (await addressRules.keep(grant, key))
     await naming.drain(grant, key, { owner: HOST_MARK })
-    return isKept || !hasSameDrains(before, registry.find(grant.action.service, key))
+    return !hasSameDrains(before, registry.find(grant.action.service, key))
   }
 
-  /** Undoes `beginAt`, even if the instance is gone. Returns true if anything has changed. */
+  /** Ends a host's drain for one instance, even if the instance is gone. Returns true if anything has changed. */
   async endAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
     const { registry, naming, addressRules } = this.#deps
     const wasKept = await addressRules.release(grant, key)

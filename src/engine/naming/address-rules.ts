@@ -2,7 +2,6 @@ import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { keptUntil, withKeptDrain, withoutKeptDrain } from '../../core/registry/kept-address.ts'
 import {
-  ADDRESS_RULE_MS,
   findAddressOverride,
   withAddressOverride,
   type AddressOverride,
@@ -15,11 +14,10 @@ import {
   type ServiceSettings,
 } from '../../core/registry/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
-import { millis } from '../../kernel/brand.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ExpiryClock } from '../ports.ts'
-import { authorOf, INTERNAL_WRITE, type MaybePromise } from '../store/store-client.ts'
+import { INTERNAL_WRITE, type MaybePromise } from '../store/store-client.ts'
 import type { NamingDeps } from './naming.ts'
 import type { RuleExpiry } from '../store/rule-expiry.ts'
 
@@ -62,18 +60,7 @@ export class AddressRules {
     })
   }
 
-  /** Drains the next instances at an address. Returns true if that is a change. */
-  async keep(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
-    const at = this.#deps.clock.wall()
-    const origin = { key, by: authorOf(grant) ?? '', at }
-    return this.#update(grant, key, (stored) =>
-      (keptUntil(stored) ?? 0) > at
-        ? stored
-        : withKeptDrain(stored, origin, millis(at + ADDRESS_RULE_MS)),
-    )
-  }
-
-  /** Undoes `keep`, and returns true if that is a change. Otherwise it needs no quorum. */
+  /** Ends a kept drain. Returns true if that is a change, and otherwise needs no quorum. */
   async release(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
     return keptUntil(this.#stored(grant, key)) !== undefined && this.#update(grant, key, ownPartOf)
   }

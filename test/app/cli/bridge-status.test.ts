@@ -17,7 +17,6 @@ const UNRESPONSIVE: RemoteRegistry = {
   namespaces: async () => [PUBLIC_NAMESPACE],
   services: async () => [{ ref: ref('orders'), instances: 1, healthy: 1 }],
   countServices: async () => 1,
-  cairnMetadata: async () => undefined,
   subscribers: async () => [],
   mirrorConfigs: () => {
     throw new Error('nobody follows it')

@@ -78,7 +78,7 @@ test.each([
   ['help backup', 'Usage: cairn backup FILE'],
   ['help backup', 'cairn help settings backup'],
   ['help instance rm', 'Usage: cairn instance delete SERVICE'],
-  ['--help drain', '--undo'],
+  ['--help why', '--client'],
   ['help settings notify', 'see docs/operations/webhooks.md'],
 ])('%s: %s', (line, text) => {
   const command = run(line)
@@ -182,11 +182,11 @@ test.each([
   ['--enabled true', 'true'],
   ['--enabled', 'true'],
 ])('a boolean command flag also accepts a value: %s', (flag, enabled) => {
-  for (const line of [`override a 10.0.0.7:80 ${flag}`, `override ${flag} a 10.0.0.7:80`]) {
+  for (const line of [`instance set a 10.0.0.7:80 ${flag}`, `instance set ${flag} a 10.0.0.7:80`]) {
     expect(
       parseCommandLine(line.split(' '), listSettings({ name: 'vm1', cores: 4 })),
     ).toMatchObject({
-      args: ['a', '10.0.0.7:80'],
+      args: ['set', 'a', '10.0.0.7:80'],
       options: new Map([['enabled', enabled]]),
       errors: [],
     })
@@ -205,7 +205,18 @@ test.each([
   ['reload', 'unknown command reload, did you mean systemctl reload cairn?'],
   ['get services', 'unknown command get, did you mean cairn service list?'],
   ['rm config a', 'unknown command rm, did you mean cairn config delete a?'],
-  ['drain vm1', 'usage: cairn drain SERVICE ADDRESS:PORT, or cairn host drain HOST'],
+  [
+    'drain vm1',
+    'unknown command drain; the noun comes first: cairn instance drain, cairn host drain',
+  ],
+  [
+    'policy web ttl=5s',
+    'unknown command policy, did you mean cairn service set SERVICE KEY=VALUE?',
+  ],
+  [
+    'deregister web :80',
+    'unknown command deregister, did you mean cairn instance delete SERVICE ADDRESS:PORT?',
+  ],
   ['diff a.toml', 'unknown command diff, did you mean cairn apply FILE --dry-run?'],
   [
     'config set a -f a',
@@ -297,11 +308,11 @@ test.each([
   ['cairn config list --namespace p', 4, 'names NAMESPACE p'],
   ['cairn config rol', 2, 'rollback'],
   ['cairn cluster sta', 2, 'status'],
-  ['cairn services --na', 2, '--namespace'],
+  ['cairn service list --na', 3, '--namespace'],
   ['cairn server --dns.fail', 2, '--dns.fail-open'],
   ['cairn help ins', 2, 'instance'],
   ['cairn why orders --type SR', 4, 'SRV'],
-  ['cairn services -o j', 3, 'json'],
+  ['cairn service list -o j', 4, 'json'],
   // No completions are offered, so the shell falls back to file names.
   ['cairn backup ""', 2, ''],
   ['cairn config set a.yaml ""', 4, ''],
@@ -353,9 +364,13 @@ test.each([
 })
 
 test.each([
-  ['override a 10.0.0.1:80 --enabled no -o YML', ['a'], { enabled: 'false', output: 'yaml' }],
-  ['override --enabled=OFF a 10.0.0.1:80', ['a'], { enabled: 'false' }],
-  ['drain --undo no 10.0.0.1:80', ['no'], { undo: 'true' }],
+  [
+    'instance set a 10.0.0.1:80 --enabled no -o YML',
+    ['set', 'a'],
+    { enabled: 'false', output: 'yaml' },
+  ],
+  ['instance set --enabled=OFF a 10.0.0.1:80', ['set', 'a'], { enabled: 'false' }],
+  ['instance drain --wait no 10.0.0.1:80', ['drain', 'no'], { wait: 'true' }],
 ])('the flags of "%s" get their canonical values', (line, names, options) => {
   const parsed = parseCommandLine(line.split(' '), listSettings({ name: 'vm1', cores: 4 }))
   expect(parsed.args).toEqual([...names, '10.0.0.1:80'])

@@ -2,9 +2,7 @@ import { expect, test } from 'vitest'
 import { COMMANDS } from '../../../src/app/cli/command-table.ts'
 import { helpText } from '../../../src/app/cli/help.ts'
 
-const WITH_SUBCOMMANDS = [...COMMANDS].filter(
-  ([, { subcommands, isFormer }]) => subcommands !== undefined && !isFormer,
-)
+const WITH_SUBCOMMANDS = [...COMMANDS].filter(([, { subcommands }]) => subcommands !== undefined)
 
 test.each(WITH_SUBCOMMANDS)(
   'each note of cairn %s names its subcommands, and appears only in their help',

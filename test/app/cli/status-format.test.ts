@@ -59,7 +59,7 @@ test('colour marks the status', () => {
 test.each([
   [100, 0, 'Something needs repair now.'],
   [100, 1, 'Users are affected.'],
-  [Infinity, 0, 'Users are affected.'],
+  [Infinity, 0, 'Something needs repair now.'],
 ])('an error at the width %s with %s services down begins with %j', (width, down, headline) => {
   const report = { ...REPORT, status: 'error' as const, services: { ...REPORT.services, down } }
   expect(formatStatus(report, { width, hasColor: false, now: 0 }).split('\n')[0]).toBe(headline)

@@ -17,17 +17,17 @@ test('commands that succeed with limited permissions are not counted as denied',
   })
   await run('user add ops --admin --without-password')
   await run('user add vms --role client@prod --without-password')
-  const [key] = /cairn_\S+/.exec(await run('user key vms')) ?? []
+  const [key] = /cairn_\S+/.exec(await run('key add vms')) ?? []
   const keyFor = async (name: string, ...permissions: string[]): Promise<string> => {
     for (const permission of permissions) await run(`role allow ${name} ${permission}`)
     await run(`user add ${name} --role ${name} --without-password`)
-    return /cairn_\S+/.exec(await run(`user key ${name}`))?.[0] ?? ''
+    return /cairn_\S+/.exec(await run(`key add ${name}`))?.[0] ?? ''
   }
   const writeOnly = await keyFor('pusher', 'prod:*:naming/* w')
   const partial = await keyFor('partial', 'public:*:naming/web r', 'prod:*:naming/* r')
   const upperCase = await keyFor('upper', 'prod:*:naming/Cart r')
   await run('register Cart 127.0.0.2:80 --persistent --group shop --namespace prod')
-  await run('deregister Cart 127.0.0.2:80 --group shop --namespace prod')
+  await run('instance delete Cart 127.0.0.2:80 --group shop --namespace prod')
   const cart = 'serviceName=Cart&groupName=shop&namespaceId=prod'
   const removal = await sendRequest(`${server.url}/nacos/v1/ns/service?${cart}`, {
     method: 'DELETE',
@@ -36,14 +36,14 @@ test('commands that succeed with limited permissions are not counted as denied',
   await run('auth enable --yes')
   expect(await run('history cart.shop.prod.nacos', upperCase)).toContain('joined')
   await run('register pay 127.0.0.2:80 --persistent --group shop --namespace prod', key)
-  expect(await run('services', key)).toContain('pay')
+  expect(await run('service list', key)).toContain('pay')
   expect(await run('why pay.shop.prod.nacos', key)).toContain('127.0.0.2:80')
   expect(await run('history pay.shop.prod.nacos', key)).toContain('joined')
   expect(await run('history pay.shop.prod.nacos', partial)).toContain('joined')
-  expect(await run('checks pay.shop.prod.nacos', partial)).toContain('127.0.0.2:80')
+  expect(await run('service show pay.shop.prod.nacos', partial)).toContain('127.0.0.2:80')
   await run('register pay 127.0.0.3:80 --persistent --group shop --namespace prod', writeOnly)
-  await run('deregister pay 127.0.0.3:80 --group shop --namespace prod', writeOnly)
-  await run('deregister pay.shop.prod.nacos 127.0.0.2:80', key)
+  await run('instance delete pay 127.0.0.3:80 --group shop --namespace prod', writeOnly)
+  await run('instance delete pay.shop.prod.nacos 127.0.0.2:80', key)
   // A client that still asks for the emptied service makes it down.
   const pay = 'serviceName=pay&groupName=shop&namespaceId=prod'
   const headers = { authorization: `Bearer ${key}` }

@@ -56,7 +56,7 @@ test('a localhost-only server is not exposed without authentication by accident'
   expect(refused.code).toBe(78)
   expect(refused.stderr).toMatch(/`cairn auth enable`.*access\.allow_unauthenticated = true/)
   const here = [`--http.port=${await freeHttpPort()}`, ...NETWORK_FLAGS]
-  expect((await runCairn(['access', 'close', ...here], { folder })).code).toBe(0)
+  expect((await runCairn(['auth', 'enable', ...here], { folder })).code).toBe(0)
   await using server = await TestServer.start({ flags: NETWORK_FLAGS }, folder)
   expect(await statusOf(server)).toBe(403)
 })

@@ -77,7 +77,7 @@ test.skipIf(!hasEtcd)(
     a.startEtcd()
     const first = await a.start()
     await eventually(() => a.do('user add deploy --admin --without-password'))
-    const [apiKey] = /cairn_\S+/.exec(await a.do('user key deploy')) ?? []
+    const [apiKey] = /cairn_\S+/.exec(await a.do('key add deploy')) ?? []
     await a.do('auth enable --yes')
     await a.request('POST', `auth/login?username=deploy&password=${apiKey}`)
     const unusedToken = await a.invite('b')

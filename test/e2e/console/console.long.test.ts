@@ -227,7 +227,7 @@ test.skipIf(!HAS_CHROMIUM)(
     }
     const ops = await add('ops', '--admin')
     const reader = await add('reader', '--role reader@public')
-    await cairn('access close --yes')
+    await cairn('auth enable --yes')
     await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/orders`, async (page) => {
       await signIn(page, 'ops', 'wrong')
       await page.getByText('Incorrect username or password.').waitFor()

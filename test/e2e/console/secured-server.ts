@@ -32,6 +32,6 @@ export async function startSecured(
     return stdout
   }
   const output = await cairn('user add ops --admin --generate')
-  await cairn('access close --yes')
+  await cairn('auth enable --yes')
   return { server, password: /: (\S+)$/m.exec(output)?.[1] ?? '' }
 }

@@ -84,9 +84,9 @@ test('explain shows unauthorized callers only their DNS view, and readers more',
   }
   await cairn('user', 'add', 'shop', '--role', 'client@prod', '--without-password')
   await cairn('user', 'add', 'web', '--role', 'client@public', '--without-password')
-  const shop = await cairn('user', 'key', 'shop')
-  const web = await cairn('user', 'key', 'web')
-  await cairn('access', 'close', '--yes')
+  const shop = await cairn('key', 'add', 'shop')
+  const web = await cairn('key', 'add', 'web')
+  await cairn('auth', 'enable', '--yes')
   const rcode = async (from: string, client: string, key?: string): Promise<unknown> =>
     (await explain(from, `name=${NAME}&client=${client}`, key))['rcode']
   expect(await rcode(INSIDE, INSIDE)).toBe('NOERROR')

@@ -67,7 +67,7 @@ test('notifies that a service is down, and that it recovered after a restart', a
   rmSync(dirname(file), { recursive: true })
 })
 
-test("cairn notify test sends a sample and prints the webhook's response", async () => {
+test("cairn webhook test sends a sample and prints the webhook's response", async () => {
   await using webhook = await TestWebhook.start({
     '/closed': (_, answer) => answer.writeHead(403).end('no such hook'),
   })
@@ -75,7 +75,7 @@ test("cairn notify test sends a sample and prints the webhook's response", async
   const file = settingsWith({ team: `${at}/team`, closed: `${at}/closed` })
   const nobody = `http://127.0.0.1:${await freePort()}`
   const run = (name: string, url = nobody) =>
-    runCairn(['notify', 'test', name, '--config', file, '--server', url])
+    runCairn(['webhook', 'test', name, '--config', file, '--server', url])
   expect(await run('team')).toEqual({
     code: 0,
     stdout: 'Test notification delivered to team: HTTP 200 ok\n',
@@ -84,13 +84,12 @@ test("cairn notify test sends a sample and prints the webhook's response", async
   expect(webhook.textsAt('/team')).toEqual(['this-is-a-test has a healthy instance again'])
   const refused = 'cairn: delivery to closed failed: status 403 no such hook\n'
   expect(await run('closed')).toEqual({ code: 1, stdout: '', stderr: refused })
-  const json = await runCairn(['notify', 'test', 'closed', '--config', file, '-o', 'json'])
+  const json = await runCairn(['webhook', 'test', 'closed', '--config', file, '-o', 'json'])
   expect(JSON.parse(json.stdout)).toEqual([
     { webhook: 'closed', delivered: false, fault: 'status 403 no such hook' },
   ])
-  const unknown = `cairn: no [notify.tem] in ${file} (configured: team, closed)\ncairn: testing it through the server failed: `
-  const silent = expect.stringContaining(`${unknown}cannot connect to ${nobody}`) as unknown
-  expect(await run('tem')).toEqual({ code: 4, stdout: '', stderr: silent })
+  const silent = expect.stringContaining(`cannot connect to ${nobody}`) as unknown
+  expect(await run('tem')).toEqual({ code: 75, stdout: '', stderr: silent })
   await using server = await TestServer.start()
   await setOverHttp(server, `${at}/set`)
   expect(await run('set', server.url)).toEqual({
@@ -98,7 +97,7 @@ test("cairn notify test sends a sample and prints the webhook's response", async
     stdout: 'Test notification delivered to set\n',
     stderr: '',
   })
-  const absent = `${unknown}webhook tem does not exist\n`
+  const absent = 'cairn: webhook tem does not exist; see cairn webhook list\n'
   expect(await run('tem', server.url)).toEqual({ code: 4, stdout: '', stderr: absent })
   rmSync(dirname(file), { recursive: true })
 })
@@ -136,9 +135,9 @@ test('a webhook set over HTTP receives notifications, also after a restart', asy
   await publish(server, 'first')
   const texts = ['first', 'second'].map((name) => `config ${name} was published by 127.0.0.1`)
   await eventually(() => expect(webhook.textsAt('/team')).toEqual(texts.slice(0, 1)))
-  const status = await runCairn(['notify', 'status', '--server', server.url, '--output', 'json'])
+  const status = await runCairn(['webhook', 'list', '--server', server.url, '--output', 'json'])
   expect(status).toMatchObject({ code: 0, stderr: '' })
-  expect(JSON.parse(status.stdout)).toMatchObject([{ webhook: 'set', fault: '' }])
+  expect(JSON.parse(status.stdout)).toMatchObject([{ webhook: 'set', fault: null }])
   await waitingOnDisk(server, 0)
   await server.stop('SIGKILL')
   await using later = await TestServer.start({}, server.folder)

@@ -18,7 +18,7 @@ test('cairn status and the metrics name a dead upstream, a failed join and a bad
   mkdirSync(join(folder, 'data/cluster'))
   writeFileSync(join(folder, 'data/cluster/join.key'), '')
   await cairn('user add ops --admin --without-password')
-  const key = (await cairn('user key ops')).stdout.trim()
+  const key = (await cairn('key add ops')).stdout.trim()
   const unknown = key.replace(/(?<=^cairn_)./, (digit) => (digit === '0' ? '1' : '0'))
   expect((await scrape(`Bearer ${unknown}`)).status).toBe(200)
   await cairn('auth enable --yes')

@@ -355,7 +355,6 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
   })),
   'POST /instance/drain': onInstance(() => ({ edit: { enabled: false }, words: ['drain'] })),
   'DELETE /instance/drain': onInstance(() => ({ edit: { undrain: true }, words: ['undrain'] })),
-  'POST /host/drain': onInstance(() => ({ edit: { enabled: false } })),
   'DELETE /host/drain': onInstance(() => ({ edit: { undrain: true, owner: HOST_MARK } })),
   'POST /hosts/drain': onHost('drain'),
   'DELETE /hosts/drain': onHost('undrain'),

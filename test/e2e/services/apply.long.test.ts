@@ -82,7 +82,7 @@ check = { type = "redis", password_file = "password" }
   await eventually(async () => {
     expect(await resolve('web.default_group.prod.nacos')).toEqual(['127.0.0.1'])
   })
-  expect((await cairn(`drain web 127.0.0.2:1 --namespace prod`)).code).toBe(0)
+  expect((await cairn(`instance drain web 127.0.0.2:1 --namespace prod`)).code).toBe(0)
   const exported = await cairn('export --namespace prod')
   expect(first.stdout + exported.stdout).not.toContain('hunter2')
   write('exported.toml', exported.stdout)
@@ -166,8 +166,8 @@ test('a second run completes a run that was killed halfway', async () => {
 test('the client role can apply, prune and export in its namespace, and nowhere else', async () => {
   await cairn('user add ops --admin --generate')
   await cairn('user add host --role client@team --generate')
-  const key = (await cairn('user key host')).stdout.trim()
-  expect((await cairn('access close --yes')).code).toBe(0)
+  const key = (await cairn('key add host')).stdout.trim()
+  expect((await cairn('auth enable --yes')).code).toBe(0)
   // The operator key in the data directory would take precedence.
   const env = { CAIRN_KEY: key, CAIRN_SERVER_DATA_DIR: 'elsewhere' }
   const table = '[service.a]\ninstances = ["127.0.0.1:1"]\nnames.b = "*"\ncheck.type = "tcp"'

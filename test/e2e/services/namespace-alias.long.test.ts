@@ -18,13 +18,13 @@ test('a DNS alias resolves at once and after a restore, and yields to the settin
   const { folder } = first
   await cairn(first, 'register my_app 10.0.0.1:80 --persistent --namespace 7f3c-2a9e')
   await cairn(first, 'register my_app 10.0.0.2:80 --persistent --namespace other')
-  await cairn(first, 'namespace alias 7f3c-2a9e prod')
+  await cairn(first, 'namespace set 7f3c-2a9e --alias=prod')
   const name = 'x--6dy--5fapp.default.prod.nacos'
-  expect(await cairn(first, 'services')).toContain(name)
+  expect(await cairn(first, 'service list')).toContain(name)
   await expectAnswer(first, name, '10.0.0.1')
   await expectAnswer(first, 'my_app.default_group.7f3c-2a9e.nacos', '10.0.0.1')
   await cairn(first, 'backup saved.backup')
-  await cairn(first, 'namespace alias 7f3c-2a9e --undo')
+  await cairn(first, 'namespace set 7f3c-2a9e --alias=')
   await expectAnswer(first, name)
   await first.stop()
 
@@ -36,5 +36,5 @@ test('a DNS alias resolves at once and after a restore, and yields to the settin
   const flags = ['--dns.namespace-aliases=prod=other']
   await using third = await TestServer.start({ flags }, folder)
   await expectAnswer(third, name, '10.0.0.2')
-  expect(await cairn(third, 'services')).toContain('x--6dy--5fapp.default.7f3c-2a9e.nacos')
+  expect(await cairn(third, 'service list')).toContain('x--6dy--5fapp.default.7f3c-2a9e.nacos')
 })

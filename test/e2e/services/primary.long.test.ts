@@ -227,7 +227,7 @@ describe.concurrent('with real databases', () => {
 
       await replica.promote()
       await site.expectState('contested')
-      await site.run('deregister', 'db', addressOf(replica))
+      await site.run('instance', 'delete', 'db', addressOf(replica))
       await connections.disposeAsync()
       await site.expectState('confirmed', primary)
     },
@@ -251,7 +251,7 @@ describe.concurrent('with real databases', () => {
       const { servers } = await site.expectState('contested')
       expect(servers).toMatchObject([{ reports: null }, { reports: 'primary', position: '0' }])
       // A unit that removes its own instance when it stops decides nothing either.
-      await site.runAsStoppingUnit('deregister', 'db', addressOf(real))
+      await site.runAsStoppingUnit('instance', 'delete', 'db', addressOf(real))
       expect((await site.expectState('contested')).servers[0]).toMatchObject({
         isRegistered: false,
       })

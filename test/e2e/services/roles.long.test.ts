@@ -81,7 +81,7 @@ test('a superseded primary is reported, backed up and reinstated, and roles expi
   )
   // The second instance counts as healthy until several of its checks have failed.
   await eventually(async () => {
-    const services: unknown = JSON.parse(await cli('services', 'db', '-o', 'json'))
+    const services: unknown = JSON.parse(await cli('service', 'list', 'db', '-o', 'json'))
     expect(services).toMatchObject([{ healthy: 0, instances: 2 }])
   })
 

@@ -46,7 +46,7 @@ test('apply --wait ends when the names are up, and names those that are not', as
   )
   expect(stderr).toContain('2 names are not up after 1 s')
   expect((await cairn(server, 'why canary')).stdout).toMatch(/^Status: down since /m)
-  expect((await cairn(server, 'services web')).stdout).toMatch(/ down +canary:no_match\n/)
+  expect((await cairn(server, 'service list web')).stdout).toMatch(/^web +down .* canary: /m)
   expect((await cairn(server, 'history web')).stdout).toContain(
     'status.canary ok to down (no_match)',
   )

@@ -50,7 +50,7 @@ test('the only working instance is drained only if nothing else would remove it'
   writeService('cache')
   await cairn('unit start app app.toml')
   await addPeer('cache')
-  await cairn('drain cache 127.0.0.2:80')
+  await cairn('instance drain cache 127.0.0.2:80')
   const stop = async (job: string): Promise<string> =>
     (await cairn('unit stop app app.toml', { STATE: 'active', JOB: job })).stdout
   expect(await stop('7 app.service restart waiting')).toMatch(/not drained, because.*\n$/)
@@ -82,7 +82,7 @@ test("a start ends the unit's own drain, but not an operator's", async () => {
   await cairn('unit start app app.toml')
   expect(await isDrained('web')).toBe(false)
 
-  await cairn(`drain web 127.0.0.1:${server.http}`)
+  await cairn(`instance drain web 127.0.0.1:${server.http}`)
   await cairn('unit stop app app.toml')
   expect((await cairn('unit start app app.toml')).stdout).toContain('stays drained')
   expect(await isDrained('web')).toBe(true)

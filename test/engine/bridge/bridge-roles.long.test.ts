@@ -186,24 +186,6 @@ test('a restarted importer returns no primary before its source has confirmed on
   expect(answers(restarted)).toEqual(['1', '2'])
 })
 
-test('a name of an older source returns nothing while it routes by role', async () => {
-  const clock = new SimClock()
-  const east = await build({ clock })
-  const west = await build({ clock })
-  await addDatabase(east, { 1: PRIMARY, 2: REPLICA }, {})
-  link(west, east).isOld = true
-  const errors = (): unknown[] => [...(bridgeStats(west)?.serviceErrors() ?? [])]
-  await pass(east, 5 * SECOND)
-  expect([answer(west), errors()]).toEqual(['1 2', []])
-  await setMetadata(east, BY_ROLE)
-  await pass(east, 7 * SECOND)
-  expect(answers(west)).toEqual(['', 'NXDOMAIN'])
-  expect(JSON.stringify(errors())).toContain('too old to report roles')
-  await setMetadata(east, {})
-  await pass(east, 7 * SECOND)
-  expect([answer(west), errors()]).toEqual(['1 2', []])
-})
-
 test('two-way bridges find the primary of the other site, and a chain passes nothing on', async () => {
   const { clock, east, west } = await bridgedDatabase()
   const third = await build({ clock })

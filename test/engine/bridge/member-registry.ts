@@ -3,7 +3,7 @@ import { parseRemoteInstance } from '../../../src/core/bridge/remote-instance.ts
 import type { ExportedInstance } from '../../../src/core/bridge/exported-instances.ts'
 import type { DataId } from '../../../src/core/config/ids.ts'
 import { connectionId, type NamespaceId } from '../../../src/core/registry/ids.ts'
-import type { Instance, Metadata } from '../../../src/core/registry/instance.ts'
+import type { Instance } from '../../../src/core/registry/instance.ts'
 import { DEFAULT_LEASE_TIMES } from '../../../src/core/registry/lease-times.ts'
 import { preferredInstances } from '../../../src/core/registry/select.ts'
 import {
@@ -30,8 +30,6 @@ export class MemberRegistry implements RemoteRegistry {
   readonly #member: Engine
   readonly #open = new Set<() => void>()
   readonly #listeners = new Set<RemoteListener>()
-  /** If true, lists carry no verdicts, as in release 0.3.0. */
-  isOld = false
   /** If true, no list arrives, although the connection stays open. */
   isSilent = false
 
@@ -66,7 +64,7 @@ export class MemberRegistry implements RemoteRegistry {
     const push = (ref: ServiceRef): void => {
       if (this.isSilent) return
       const service = findService(registry.snapshot, ref)
-      const list = service === undefined ? [] : listedInstances(service, !this.isOld)
+      const list = service === undefined ? [] : listedInstances(service, true)
       listener.listed(ref, preferredInstances(list).map(toRemoteInstance), [])
     }
     // Push asynchronously after the change, as over a network.
@@ -94,10 +92,6 @@ export class MemberRegistry implements RemoteRegistry {
       announce: async (ref, instances) => held.register(toWrite(ref), id, instances.map(specOf)),
       [Symbol.dispose]: close,
     }
-  }
-
-  async cairnMetadata(ref: ServiceRef): Promise<Metadata> {
-    return findService(this.#member.registry.snapshot, ref)?.settings.metadata ?? new Map()
   }
 
   cut(): void {

@@ -8,6 +8,7 @@ import { keysUnder } from '../../../src/core/store/write.ts'
 import { containsScope, HOST_RULE_PREFIX } from '../../../src/core/registry/host-rules.ts'
 import { ADDRESS_RULE_MS } from '../../../src/core/registry/override.ts'
 import { parseBridgeName } from '../../../src/core/registry/ids.ts'
+import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
 
 const ADMIN = internalGrant({ action: 'drain_hosts' })
 const WEB = toWrite(ref('web'))
@@ -70,7 +71,7 @@ test('dns.drain takes a new instance out at once, and a known one after the TTL'
   expect(phases).toEqual(['drained', 'leaving'])
 })
 
-test('an address that a command of 0.6.0 keeps is drained until host undrain', async () => {
+test('an address that an older release has stored as kept is drained until host undrain', async () => {
   const built = await build()
   const { naming, hostDrains, overrides } = built.member
   const restart = async (): Promise<unknown> => {
@@ -79,7 +80,13 @@ test('an address that a command of 0.6.0 keeps is drained until host undrain', a
     return isEnabled(built, 'web', BEATING)
   }
   await restart()
-  await hostDrains.beginAt(WEB, BEATING.key, true)
+  // Such an address has an override that disables it and has the mark of a host's drain.
+  const patch = { enabled: false, metadata: new Map([[HOST_MARK, 'true']]) }
+  await overrides.set(WEB, BEATING.key, {
+    scope: 'address',
+    forMs: undefined,
+    makePatch: () => patch,
+  })
   await overrides.clear(WEB, BEATING.key)
   expect(await restart()).toBe(false)
   await hostDrains.end(ADMIN, KEEP.host)

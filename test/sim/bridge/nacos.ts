@@ -76,7 +76,6 @@ export class SimNacos {
       namespaces: async () => [PUBLIC_NAMESPACE],
       services: async () => this.#catalog(),
       countServices: async () => this.#catalog().length,
-      cairnMetadata: async () => undefined,
       subscribers: async () => [],
       connect: (_, listener) => this.#connect(listener),
       mirrorConfigs: (_, listener) => this.configs.open(listener),

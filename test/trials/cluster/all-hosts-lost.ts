@@ -66,7 +66,7 @@ const saveIdentity = `echo ${btoa(identity)} | base64 -d >backup.key`
 await bootAll()
 const setUp = on(
   'a',
-  `cairn user add ops --admin --generate; cairn auth enable --yes; cairn user key ops
+  `cairn user add ops --admin --generate; cairn auth enable --yes; cairn key add ops
   cairn register db 10.9.0.1:5432 --persistent
   printf '$TTL 60\\n@ SOA ns admin 1 60 60 60 60\\n@ NS ns\\nns A 192.0.2.1\\n' >/etc/cairn/zones/example.test.zone
   printf '[backup]\\ntime = "03:17"\\nrecipients = ["${recipient}"]\\n' >/etc/cairn/conf.d/backup.toml

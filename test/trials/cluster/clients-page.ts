@@ -103,7 +103,7 @@ export function followClientsPage(machines: Machines, installed: string): void {
   assert.deepEqual([...new Set(BLOCKS.map(({ heading }) => heading))], sections)
   const hosts = addResolvingHosts(machines, installed)
   machines.do('b', 'cairn user add apps --role client@public --generate')
-  const [key] = /cairn_\S+/.exec(machines.do('b', 'cairn user key apps')) ?? []
+  const [key] = /cairn_\S+/.exec(machines.do('b', 'cairn key add apps')) ?? []
   run(machines, blocksOf('Commands and units'), 'floating', key)
   machines.do('a', 'kill -STOP "$(cat /run/cairn.pid)"')
   startHaproxy(machines, 'floating')
@@ -112,7 +112,7 @@ s.connect('/run/haproxy/admin.sock'); s.send(b'show servers state\\n'); print(s.
   retry(() => assert.match(machines.do('floating', backends), / 10\.9\.0\.7 /), 30_000)
   retry(() => assert.notEqual(awaitHolder(machines, NAMES), 'a'))
   for (const name of hosts) assert.match(machines.do(name, 'getent hosts orders.nacos'), /^10\.9/)
-  const services = 'set -a; . /etc/cairn/register.env; cairn services'
+  const services = 'set -a; . /etc/cairn/register.env; cairn service list'
   retry(() => assert.match(machines.do('floating', services), /^orders /m), 60_000)
   const doctor = 'cairn doctor --server 10.0.0.2'
   retry(() => assert.match(machines.run('floating', doctor).stdout, /only 2 of 3 members/), 30_000)

@@ -42,7 +42,7 @@ machines.do(
   ln -s /root/outside ${BACKUP}; ln -s /root/outside/file ${BACKUP}.part`,
 )
 machines.operate(`${versions.add('good')} deploy admin@10.0.0.1 --yes`)
-assert.match(machines.do('a', 'cairn services'), /^db /m)
+assert.match(machines.do('a', 'cairn service list'), /^db /m)
 assert.equal(machines.do('a', 'cat /root/outside/*'), 'secret\n')
 assert.equal(machines.do('a', `stat -c '%F %a' ${BACKUP}`), 'regular file 600\n')
 logStep('Cairn is updated, and its backup has followed no link in the data directory')
@@ -54,20 +54,20 @@ for (const [name, fault] of Object.entries(FAULTS)) {
   assert.equal(status, 1)
   assert.match(stdout, /\d+\.\d+\.\d+ good +\d+\.\d+\.\d+ good +failed, rolled back/)
   if (name === 'broken') assert.match(stderr, /this version is broken/)
-  assert.match(machines.do('a', 'cairn services'), /^db /m)
+  assert.match(machines.do('a', 'cairn service list'), /^db /m)
   logStep(`the ${name} version was rolled back`)
 }
 
-machines.operate(`${cairn} deploy admin@10.0.0.1 --back --yes`)
+machines.operate(`${cairn} deploy admin@10.0.0.1 --rollback --yes`)
 assert.doesNotMatch(machines.do('a', 'cat /usr/lib/cairn/package.json'), /good/)
-assert.match(machines.do('a', 'cairn services'), /^db /m)
+assert.match(machines.do('a', 'cairn service list'), /^db /m)
 logStep('rolled back to the first version')
 
 const programs = stubAptGet(machines, base)
 const all = HOSTS.map(({ address }) => `admin@${address}`).join(' ')
 machines.operate(`PATH=${programs}:$PATH ${cairn} deploy ${all} --cluster --yes`)
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
-await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
+await eventually(() => assert.match(machines.do('c', 'cairn service list'), /^orders /m))
 logStep('the hosts form a cluster')
 
 machines.operate(`${cairn} deploy ${all} --floating-address 10.0.0.53 --yes`)
@@ -82,7 +82,7 @@ logStep('the CA is replaced')
 
 machines.do('a', 'cairn cluster remove a; rm -r /var/lib/cairn/* /etc/cairn /usr/lib/cairn*')
 machines.operate(`${cairn} deploy ${all} --cluster --yes`)
-assert.match(machines.do('a', 'cairn services'), /^orders /m)
+assert.match(machines.do('a', 'cairn service list'), /^orders /m)
 logStep('the first host is reinstalled and has joined again')
 
 const { stderr } = machines.attempt(`${versions.add('next')} deploy ${all} --yes & sleep 5

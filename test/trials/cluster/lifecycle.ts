@@ -77,7 +77,7 @@ class Trial implements AsyncDisposable {
   /** Makes a server serve its network as the manual describes, and starts the clients. */
   async putInUse(host: Host): Promise<void> {
     this.quietly(host, 'cairn user add ops --admin --generate; cairn auth enable --yes')
-    const [key] = /\bcairn_\S+/.exec(this.quietly(host, 'cairn user key ops')) ?? []
+    const [key] = /\bcairn_\S+/.exec(this.quietly(host, 'cairn key add ops')) ?? []
     this.#writer = this.#begin(`lifecycle-client.ts ${key}`)
     this.#reports = createInterface({ input: this.#writer.stdout })[Symbol.asyncIterator]()
     this.quietly(

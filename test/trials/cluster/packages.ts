@@ -106,7 +106,7 @@ const deploy = `${first} deploy admin@${HOSTS.deployed} --yes`
 machines.operate(deploy)
 await has('deployed', 'before')
 await fill('deployed', 'after')
-machines.operate(`${deploy} --back`)
+machines.operate(`${deploy} --rollback`)
 await has('deployed', 'before', 'after')
 isSame('deployed', ofDeployed)
 logStep(

@@ -117,18 +117,18 @@ async function freeze(): Promise<void> {
 }
 
 async function drain(): Promise<void> {
-  machines.do('cairn', `cairn drain web ${ADDRESSES.a}:80`)
+  machines.do('cairn', `cairn instance drain web ${ADDRESSES.a}:80`)
   machines.do('a', 'systemctl restart nginx')
   await expectLog(/stays drained/)
   await expectInDns('b')
-  machines.do('cairn', `cairn drain web ${ADDRESSES.a}:80 --undo`)
+  machines.do('cairn', `cairn instance undrain web ${ADDRESSES.a}:80`)
   await expectInDns('a', 'b')
   logStep("an operator's drain survives a restart")
 }
 
 async function outage(): Promise<void> {
   machines.do('a', 'systemctl stop nginx')
-  machines.do('cairn', `cairn deregister web ${ADDRESSES.a}:80; systemctl stop cairn`)
+  machines.do('cairn', `cairn instance delete web ${ADDRESSES.a}:80; systemctl stop cairn`)
   const times = ['start', 'stop', 'start'].map((verb) => {
     const seconds = secondsOf('a', `systemctl ${verb} nginx`)
     if (verb === 'start') machines.do('a', `systemctl start ${UNIT}`)

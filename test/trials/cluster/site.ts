@@ -68,7 +68,7 @@ export class Site extends LoggedHosts {
     this.do('a', readRecipe('docs/install/packages.md', 'serve-network'))
     const keyFrom = (script: string): string => /cairn_\S+/.exec(this.do('a', script))?.[0] ?? ''
     this.#keys.apps = keyFrom(readRecipe(PROGRAMS, 'account'))
-    this.#keys.ops = keyFrom('cairn user key ops')
+    this.#keys.ops = keyFrom('cairn key add ops')
     for (const name of NAMES) this.do(name, 'cairn health --wait 120')
   }
 

@@ -48,7 +48,7 @@ const took = (performance.now() - began) / 1_000
 const minutes = [...own.matchAll(/(\d+)m([\d.]+)s/g)]
 const here = minutes.reduce((sum, [, m, s]) => sum + 60 * Number(m) + Number(s), 0)
 machines.do('a', 'cairn register orders 10.9.0.7:80 --persistent')
-await eventually(() => assert.match(machines.do('c', 'cairn services'), /^orders /m))
+await eventually(() => assert.match(machines.do('c', 'cairn service list'), /^orders /m))
 logStep(
   `the cluster formed after ${took.toFixed(1)} s; CPU time: ${here.toFixed(1)} s\nlocally and ${(processor() - before).toFixed(1)} s on the three hosts`,
 )
@@ -115,11 +115,11 @@ machines.do(
   'a',
   'cairn register late 10.9.0.8:80 --persistent; echo a=1 | cairn config set late.properties -',
 )
-machines.operate(`${versions.first} deploy ${all} --back --yes`)
+machines.operate(`${versions.first} deploy ${all} --rollback --yes`)
 for (const { name } of HOSTS) {
   assert.notEqual(buildOf(name), 'cut2')
   await eventually(() => {
-    assert.match(machines.do(name, 'cairn services'), /^late /m)
+    assert.match(machines.do(name, 'cairn service list'), /^late /m)
     assert.equal(machines.do(name, 'cairn config get late.properties'), 'a=1\n')
   })
 }

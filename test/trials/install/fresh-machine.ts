@@ -72,7 +72,7 @@ function followDocuments(leader: string): void {
   type(blockWith('docs/getting-started.md', 'apt install'), WITH_HOST_NETWORK)
   type('git clone /srv/cairn.git cairn')
   type(blockWith(INSTALL_PAGE, 'systemd/install.sh'), WITH_HOST_NETWORK)
-  type('cairn health --wait 60; cairn services')
+  type('cairn health --wait 60; cairn service list')
   // The traffic for the dashboards adds instances to `orders`, so use another service.
   type('cairn register site 127.0.0.1:8848 --persistent')
   type('[ "$(dig +short @127.0.0.1 site.nacos)" = 127.0.0.1 ] && cairn why site')
@@ -89,7 +89,7 @@ function followDocuments(leader: string): void {
   using _ = startUpstream(leader)
   type(recipeIn(INSTALL_PAGE, 'serve-network'))
   const addAccount = blockWith(INSTALL_PAGE, 'client@public')
-  type(`${addAccount}sudo cairn user key orders >/tmp/orders.key`)
+  type(`${addAccount}sudo cairn key add orders >/tmp/orders.key`)
   const [key = ''] =
     /cairn_\S+/.exec(readFileSync(`/proc/${leader}/root/tmp/orders.key`, 'utf8')) ?? []
   checkFromOtherHost(key)

@@ -1,7 +1,7 @@
 // Checks that each incident gives one notification and that routine changes give none. Prometheus
 // and Alertmanager watch three members with authentication, with the job and the rules that
 // `cairn prometheus` prints and the shipped Alertmanager example. No duration is shortened, so the
-// trial takes about 14 minutes. It also compares the dashboards' counts with `cairn services`.
+// trial takes about 14 minutes. It also compares the dashboards' counts with `cairn service list`.
 //
 // Usage: alerts.ts [FOLDER]. The folder keeps the data of Prometheus, for use with Grafana.
 // Needs root, and the Debian packages prometheus, prometheus-alertmanager, etcd-server, postgresql
@@ -45,7 +45,7 @@ function check(what: string, actual: unknown, expected: unknown): void {
 async function observe(what: string, expected: readonly string[], ms = OBSERVATION_MS) {
   await sleep(ms)
   check(what, notifications.splice(0).toSorted(), expected)
-  const listed = countsOfCommand(await cluster.run('services', '-o', 'json'))
+  const listed = countsOfCommand(await cluster.run('service', 'list', '-o', 'json'))
   check('the counts on the dashboards', await countsOnDashboards(prometheus), listed)
 }
 

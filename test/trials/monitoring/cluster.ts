@@ -16,7 +16,7 @@ export class AuthenticatedCluster {
     const cluster = new AuthenticatedCluster(members)
     await formCluster(cluster.members)
     await cluster.run('user', 'add', 'root', '--admin', '--without-password')
-    cluster.#key = (await cluster.run('user', 'key', 'root')).trim()
+    cluster.#key = (await cluster.run('key', 'add', 'root')).trim()
     await cluster.run('auth', 'enable', '--yes')
     return cluster
   }

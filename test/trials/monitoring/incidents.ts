@@ -135,7 +135,7 @@ async function revokeKey(): Promise<void> {
     keys: { id: string }[]
   }[]
   const id = users.find(({ name }) => name === 'prometheus')?.keys[0]?.id ?? ''
-  await cluster.run('user', 'key', 'prometheus', '--remove-key', id)
+  await cluster.run('key', 'delete', id)
   await sleep(240_000)
   const alerts = await (await fetch(`http://127.0.0.1:${prometheus}/api/v1/alerts`)).text()
   assert.equal(alerts.match(/"CairnServiceDown"/g)?.length, 3)

@@ -146,7 +146,7 @@ const OF_DATA = [
 ]
 const warnings = await expectWarnings(
   ...OF_DATA,
-  'cairn user remove leaver',
+  'cairn user delete leaver',
   'cairn role revoke demoted demoted-role',
   "cairn role disallow narrowed-role 'shop:*:*' rw",
 )

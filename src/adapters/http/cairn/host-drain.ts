@@ -1,10 +1,9 @@
-import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
+import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import type { RegistryService } from '../../../core/registry/state.ts'
 import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { findInstance, resolveCluster } from '../../../core/nacos/find-instance.ts'
-import { instanceAuditName, requireInstance } from './instance-params.ts'
+import { instanceAuditName } from './instance-params.ts'
 import { instanceKey, parseHost, splitInstanceKey } from '../../../core/registry/ids.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
@@ -61,39 +60,16 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     handle: async (host, grant) =>
       jsonReply(report(grant, host, 'undrained', await hostDrains.end(grant, host))),
   })
-  return [begin, end, ...singleInstanceEndpoints(deps)]
+  return [begin, end, endAtInstanceEndpoint(deps)]
 }
 
 function drainsHosts(): DrainHosts {
   return { action: 'drain_hosts' }
 }
 
-/** Returns the endpoints that begin and end a host's drain for one of its instances. */
-function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): readonly AnyEndpoint[] {
-  const begin = apiEndpoint({
-    route: 'POST /host/drain',
-    parse: ({ params }) => ({
-      ...parseInstanceAddress(params),
-      keeps: booleanParam(params, 'keep', false),
-    }),
-    access: writesService,
-    handle(address, grant) {
-      const drain = async (
-        service: RegistryService | undefined,
-      ): Promise<RouteReply<'POST /host/drain'>> => {
-        const instance = requireInstance(service, address)
-        const pending = hostDrains.beginAt(grant, instance.key, address.keeps)
-        const subject = instanceAuditName(address.ref, instance)
-        const changed = await audit.log(grant, 'instance_drained', subject, pending)
-        const clearInMs = hostDrains.clearInMs([{ ref: address.ref, key: instance.key }])
-        return jsonReply({ changed, clearInMs })
-      }
-      return address.keeps
-        ? naming.afterSync(grant, drain)
-        : naming.withTargets(grant, [address], drain)
-    },
-  })
-  const end = apiEndpoint({
+/** Returns the endpoint that ends a host's drain for one of its instances. */
+function endAtInstanceEndpoint({ naming, hostDrains, audit }: HttpDeps): AnyEndpoint {
+  return apiEndpoint({
     route: 'DELETE /host/drain',
     parse: ({ params }) => parseInstanceAddress(params),
     access: writesService,
@@ -114,5 +90,4 @@ function singleInstanceEndpoints({ naming, hostDrains, audit }: HttpDeps): reado
       })
     },
   })
-  return [begin, end]
 }

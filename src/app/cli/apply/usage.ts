@@ -3,7 +3,7 @@ import { errorMessage } from '../../../kernel/errors.ts'
 import { isOn, type Format, type FlagValues } from '../flags.ts'
 import type { CommandUsage } from '../command-types.ts'
 import {
-  JSON_FLAG,
+  OUTPUT_FLAG,
   type ScopeFlag,
   defineCommand,
   parseArguments,
@@ -28,7 +28,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     wait: switchFlag('wait until every name has a healthy instance; exit 1 if not'),
     timeout: valueFlag('SECONDS', 'how long --wait waits (default 60)'),
     ...SAFE_FLAGS,
-    ...JSON_FLAG,
+    ...OUTPUT_FLAG,
   },
   notes: `  Validates all files, then applies and prints the differences. A directory
   stands for its .toml files, including those in subdirectories. Drains and

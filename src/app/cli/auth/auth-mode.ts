@@ -31,19 +31,18 @@ export async function showAccess(
 ): Promise<void> {
   const access = await fetchAccess(url)
   if (output === 'json') return write(formatJson(access))
-  if (output === 'table')
-    write(`${describeAuthMode(access, url)}\n${describeLeftoverGrants(access)}`)
+  write(`${describeAuthMode(access, url)}\n${describeLeftoverGrants(access)}`)
   const anonymous = access.onlyByAnonymous
   writeStderr(unreachableWarning(access))
   if (anonymous.length > 0)
     writeStderr('\nClients that relied on anonymous access, newest first:\n')
   write(formatRows(anonymous.map(accessRow), output, HEADINGS))
-  const denied = output === 'table' ? recentRecords(access, 'refused') : []
+  const denied = recentRecords(access, 'refused')
   if (denied.length > 0) {
     const rows = formatRows(denied.map(deniedRow), output, HEADINGS)
     write(`\nRequests denied in the last 10 minutes, newest first:\n${rows}`)
   }
-  if (output === 'table') write(describePlainClients(access))
+  write(describePlainClients(access))
 }
 
 /** Also lists earlier clients, because an application that uses gRPC logs in only once an hour. */
@@ -116,6 +115,7 @@ export async function closeAccess(
   context: AccessCommandContext,
 ): Promise<number> {
   const { url, write } = context
+  const writeText = output === 'table' ? write : context.writeStderr
   const [namespaceId = ''] = positionals
   const access = await fetchAccess(url).catch(async (error: unknown) => {
     const isStopped =
@@ -125,7 +125,7 @@ export async function closeAccess(
     throw error
   })
   if (access === undefined) {
-    write('Authentication will be enabled when the server starts.\n')
+    writeText('Authentication will be enabled when the server starts.\n')
     return 0
   }
   const isForced = isOn(flags, 'yes')
@@ -133,9 +133,10 @@ export async function closeAccess(
   const lockedOut = isForced ? [] : activeAnonymousClients(access, namespaceId)
   if (lockedOut.length > 0) {
     const warning = lockedOut.some(({ does }) => does === 'writes') ? WRITERS_WARNING : ''
-    if (output === 'table') write('Anonymous access in the last 10 minutes:\n')
-    write(formatRows(lockedOut.map(accessRow), output, HEADINGS))
-    if (output === 'table') {
+    if (output === 'json') write(formatJson(lockedOut))
+    else {
+      write('Anonymous access in the last 10 minutes:\n')
+      write(formatRows(lockedOut.map(accessRow), output, HEADINGS))
       write(`
 Nothing was changed, because these clients would be locked out.
 ${warning}Configure their credentials (see cairn help user) and wait 10 minutes, or add --yes.
@@ -144,7 +145,7 @@ ${missing}`)
     return 1
   }
   if (missing !== '') {
-    write(
+    writeText(
       `${missing}Nothing was changed: try again when all members are reachable, or add --yes.\n`,
     )
     return 1

@@ -6,7 +6,12 @@ import { formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
 import { fetchClients, warnOfClients } from './credential-clients.ts'
 
-type KeyRow = Readonly<Record<'id' | 'user' | 'ends' | 'note', string>>
+interface KeyRow {
+  readonly id: string
+  readonly user: string
+  readonly ends: string | null
+  readonly note: string
+}
 
 export async function listKeys(
   { positionals: [username = ''], output }: AccessArgs,
@@ -17,8 +22,8 @@ export async function listKeys(
   const byKey = Map.groupBy(await fetchClients(context, username), ({ key }) => key)
   const rows = keys.map(({ id, user, ends, note }) => {
     const uses = byKey.get(id) ?? []
-    const clients = uses.map(({ address }) => address).join(',')
-    return { id, user, ends, note, used: uses[0]?.last ?? '', clients }
+    const clients = uses.map(({ address }) => address)
+    return { id, user, ends, note, used: uses[0]?.last ?? null, clients }
   })
   if (rows.length === 0 && output === 'table') writeStderr('no keys found\n')
   write(formatRows(rows, output, { ends: 'expires' }))
@@ -31,7 +36,7 @@ export async function addKey(
   const { url, write } = context
   const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
   const created = await callRoute(url, 'POST /users/keys', form)
-  const row = { key: created.key, ends: created.ends ?? '' }
+  const row = { key: created.key, ends: created.ends }
   // Print the key on a line of its own so that scripts can capture it.
   write(output === 'table' ? `${row.key}\n` : formatRows([row], output))
   if (username === ANONYMOUS)
@@ -52,13 +57,6 @@ export async function deleteKey(args: AccessArgs, context: ClientCommandContext)
 
 async function fetchKeys(url: string, username: string): Promise<readonly KeyRow[]> {
   return (await callRoute(url, 'GET /users', { username })).flatMap(({ name, keys }) => {
-    return keys.map(({ id, ends, note }) => {
-      return {
-        id,
-        user: name,
-        ends: ends ?? '',
-        note,
-      }
-    })
+    return keys.map(({ id, ends, note }) => ({ id, user: name, ends, note }))
   })
 }

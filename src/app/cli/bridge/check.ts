@@ -5,7 +5,7 @@ import { PUBLIC_NAMESPACE, type NamespaceId } from '../../../core/registry/ids.t
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { RemoteNacosOptions } from '../../../adapters/bridge/remote-nacos.ts'
 import { CairnError, ignore, invalid, errorMessage } from '../../../kernel/errors.ts'
-import { formatRows, type OutputRow } from '../format-output.ts'
+import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import { InvalidSettingsError } from '../exit-codes.ts'
 import { LOGIN_ADVICE, PERMISSION_ADVICE } from '../../remote/nacos-auth-hints.ts'
 import type { CommandContext } from '../command-types.ts'
@@ -53,7 +53,11 @@ export async function checkBridge(args: CheckArgs, context: CommandContext): Pro
       for (const url of splitServers(target.url))
         rows.push(...(await checkServer({ ...target, ...args.grpc, url })))
     }
-    context.write(formatRows(rows.map(rowOf), args.output, { what: 'check', found: 'result' }))
+    context.write(
+      args.output === 'json'
+        ? formatJson(rows)
+        : formatRows(rows.map(rowOf), 'table', { what: 'check', found: 'result' }),
+    )
     return rows.every(({ advice }) => advice === undefined) ? 0 : 1
   } finally {
     release()

@@ -1,7 +1,6 @@
 import type { BridgeJson, SubscriberJson } from '../../../api/bridges.ts'
-import { asString } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
-import { formatRows, type OutputRow } from '../format-output.ts'
+import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { CommandContext } from '../command-types.ts'
 import { checkBridge } from './check.ts'
 import type { BridgeArgs } from './usage.ts'
@@ -25,7 +24,7 @@ async function showStatus(
     write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))
     for (const line of bridges.flatMap(problemsOf)) write(`${line}\n`)
     if (bridges.length > 0) write(await describeSubscribers(url))
-  } else write(formatRows(bridges.map(rawRow), output))
+  } else write(formatJson(bridges))
   return bridges.every((bridge) => problemsOf(bridge).length === 0) ? 0 : 1
 }
 
@@ -118,12 +117,4 @@ function problemsOf(bridge: BridgeJson): readonly string[] {
       ? [`${leftOut} services were not imported because services_max is reached`]
       : []),
   ].map((line) => `${name}: ${line}`)
-}
-
-function rawRow(bridge: BridgeJson): OutputRow {
-  const entries = Object.entries(bridge).map(([name, value]): [string, OutputRow[string]] => {
-    if (Array.isArray(value)) return [name, value]
-    return [name, typeof value === 'number' ? value : asString(value)]
-  })
-  return Object.fromEntries(entries)
 }

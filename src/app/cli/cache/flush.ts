@@ -23,12 +23,14 @@ export async function flushCache(
     result: 'flushed',
     dropped: each.dropped,
   }))
-  const rows = [...flushed, ...missed.map((member) => ({ member, result: 'missed', dropped: 0 }))]
+  const rows = [
+    ...flushed,
+    ...missed.map((member) => ({ member, result: 'missed', dropped: null })),
+  ]
   write(formatRows(rows, output, { dropped: 'dropped answers' }))
   if (missed.length === 0) return 0
   writeStderr(
-    `cairn: the flush missed ${missed.join(', ')}. Repeat it when every member is reachable, ` +
-      'or restart a member that is older than 0.6.0.\n',
+    `cairn: the flush missed ${missed.join(', ')}. Repeat it when every member is reachable.\n`,
   )
   return EXIT.FAILED
 }

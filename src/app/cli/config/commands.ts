@@ -13,7 +13,7 @@ import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchAllPages, ConfigApi, isLate, type Form } from '../../remote/api-client.ts'
 import { readBytes, readUtf8File, writeBytes } from './files.ts'
-import { sanitizeForTerminal, formatRows, type OutputRow } from '../format-output.ts'
+import { sanitizeForTerminal, formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
@@ -198,11 +198,14 @@ async function diff(
     to === ''
       ? [asString((await requireConfig(api, dataId)).content), readUtf8File(from)]
       : [await fetchVersion(from), await fetchVersion(to)]
-  if (before === after) return 0
   const { describeLineEnds, formatHunks } = await import('./unified-diff.ts')
-  const hunks = formatHunks(before, after)
+  const changed = before !== after
+  const hunks = changed ? formatHunks(before, after) : ''
   const names = to === '' ? `--- ${dataId}\n+++ ${from}` : `--- version ${from}\n+++ version ${to}`
-  if (hunks !== '') write(`${names}\n${hunks}`.replaceAll(/[^\n\t -~]+/g, sanitizeForTerminal))
+  const text = hunks === '' ? '' : `${names}\n${hunks}`
+  if (context.args.output === 'json') write(formatJson({ changed, diff: text }))
+  else write(text.replaceAll(/[^\n\t -~]+/g, sanitizeForTerminal))
+  if (!changed) return 0
   const [old, next] = [before, after].map(describeLineEnds)
   if (hunks === '' || (old && next && old !== next)) {
     writeStderr(`the line ends change from ${old} to ${next}\n`)
@@ -511,7 +514,7 @@ const OPERATIONS: Readonly<Record<string, string>> = { I: 'created', U: 'changed
 function historyRow(entry: RawConfigChange, version?: ConfigVersion): OutputRow {
   const { id, opType, publishType, srcUser, srcIp, modifyTime } = entry
   return {
-    version: version?.number ?? 0,
+    version: version?.number ?? null,
     id: asString(id),
     changed: timeOf(modifyTime),
     what: OPERATIONS[asString(opType).trim()] ?? asString(opType),

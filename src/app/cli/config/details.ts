@@ -18,11 +18,16 @@ export async function showConfig(
   { api, args, write }: DetailsContext,
   dataId: string,
 ): Promise<number> {
-  const { group, published, attributes, gray } = await fetchConfig(api, dataId)
+  const { group, published, attributes, labels, gray } = await fetchConfig(api, dataId)
   const { type, bytes, md5, number: version, at: changed, by, message } = published ?? {}
   const listeners = (await fetchListeners(api, dataId)).length
   const fields = { name: dataId, group, type, bytes, md5, version, changed, by, message }
-  write(formatObject({ ...fields, ...attributes, gray, listeners }, args.output))
+  write(
+    formatObject(
+      { ...fields, ...attributes, ...(args.output === 'json' && { labels }), gray, listeners },
+      args.output,
+    ),
+  )
   return 0
 }
 
@@ -98,7 +103,9 @@ async function fetchListeners(api: ConfigApi, dataId: string): Promise<readonly 
 interface ConfigDetails {
   readonly group: string
   readonly published: ConfigText | null
+  /** The attributes as their flags take them. */
   readonly attributes: Attributes
+  readonly labels: readonly string[]
   readonly gray: readonly string[]
 }
 
@@ -113,5 +120,5 @@ export async function fetchConfig(api: ConfigApi, dataId: string): Promise<Confi
   }
   const { description = '', app = '', labels = [] } = about ?? {}
   const attributes = { description, app, labels: labels.join() }
-  return { group, published, attributes, gray }
+  return { group, published, attributes, labels, gray }
 }

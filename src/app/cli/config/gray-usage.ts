@@ -70,7 +70,7 @@ function parseSelector(
   }
   const addresses: string[] = []
   for (const text of ips?.split(',') ?? []) {
-    // Servers up to 0.7.0 compare addresses as text, and know an IPv4 client by its IPv4 address.
+    // Store each address in the form in which lists show its client.
     const address = parseIpAddress(text.trim())?.replace(/^::ffff:(?=.*\.)/, '')
     if (address === undefined) return `--ips must list IP addresses, but has "${text.trim()}"`
     addresses.push(address)

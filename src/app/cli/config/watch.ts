@@ -94,7 +94,7 @@ export async function syncToFile(
       if (options.isOnce) return EXIT_BY_OUTCOME[outcome]
       if (lastError !== undefined) context.writeStderr('synchronized again\n')
       ;[lastMd5, lastError] = [md5, undefined]
-      // A server of 0.6.0 ends a poll at once while this host is behind or has a beta release.
+      // A poll that ends at once without a change must not become a busy loop.
       if (!isNew && performance.now() - polledAt < PAUSE_MS) await pause(signal)
       polledAt = performance.now()
       await client.poll({ applied: md5 && file.appliedMd5, seen: md5 }, signal, file.retryInMs)
@@ -121,7 +121,7 @@ function plainContentOf({ content, encryptedDataKey }: RawConfig): string {
   throw invalid('the config is encrypted, and config watch --to cannot decrypt it')
 }
 
-function changeRow({ positionals: [name] }: ConfigArgs, config: RawConfig): OutputRow {
+function changeRow({ positionals: [name], output }: ConfigArgs, config: RawConfig): OutputRow {
   const changed = new Date(Number(config.modifyTime ?? Date.now())).toISOString()
-  return { changed, name, md5: asString(config.md5) || 'absent' }
+  return { changed, name, md5: asString(config.md5) || (output === 'table' ? 'absent' : null) }
 }

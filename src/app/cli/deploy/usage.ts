@@ -2,7 +2,7 @@ import { parseFloatingAddress } from '../../settings/sections/cluster.ts'
 import type { CommandUsage } from '../command-types.ts'
 import { isOn, type FlagValues } from '../flags.ts'
 import {
-  JSON_FLAG,
+  OUTPUT_FLAG,
   defineCommand,
   parseArguments,
   switchFlag,
@@ -42,7 +42,7 @@ export const DEPLOY_USAGE: CommandUsage<string, DeployFlag> = defineCommand({
       'FILE',
       'Node.js binary for Linux hosts, if this host is a Mac or has another CPU',
     ),
-    ...JSON_FLAG,
+    ...OUTPUT_FLAG,
   },
   notes: `  HOST is an SSH destination, such as admin@10.0.0.1, on which you are root or
   can use sudo. The host needs Linux with systemd and glibc, but no internet

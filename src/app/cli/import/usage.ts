@@ -8,7 +8,7 @@ import { parseServerUrl } from '../../settings/urls.ts'
 import type { CommandUsage } from '../command-types.ts'
 import { isOn, type FlagValues } from '../flags.ts'
 import {
-  JSON_FLAG,
+  OUTPUT_FLAG,
   defineCommand,
   parseArguments,
   switchFlag,
@@ -36,7 +36,7 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
     ),
     namespace: valueFlag('A,B', 'import only these namespaces; with --zip, the target namespace'),
     ...GRPC_FLAGS,
-    ...JSON_FLAG,
+    ...OUTPUT_FLAG,
   },
   notes: [
     {

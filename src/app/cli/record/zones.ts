@@ -45,7 +45,7 @@ async function list({ output }: ZoneArgs, context: ClientCommandContext): Promis
       source,
       state,
       records,
-      serial: Number(serial),
+      serial,
     }
   })
   context.write(formatRows(rows, output))

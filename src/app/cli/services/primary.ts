@@ -21,7 +21,6 @@ export async function runPrimary(
   const response = await callRoute(context.url, 'GET /service/primary', serviceParams(args))
   const rows = response.servers.map(serverRow)
   if (args.output === 'json') context.write(formatJson(response))
-  else if (args.output === 'yaml') context.write(formatRows(rows, 'yaml'))
   else {
     const [summary = '', ...advice] = describeState(response, commandFor(args))
     advice.unshift(...describeMissingWrites(response.servers))
@@ -48,8 +47,6 @@ async function namePrimary(
     writeStderr(formatLines([warning]))
   }
   if (args.output === 'json') write(formatJson(response))
-  else if (args.output === 'yaml')
-    write(formatRows([{ service, primary, changed, superseded }], 'yaml'))
   else {
     const outcome = `${primary} is ${changed ? 'now' : 'already'} the primary of ${service}`
     const state = await callRoute(url, 'GET /service/primary', serviceParams(args)).catch(ignore)

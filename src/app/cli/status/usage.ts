@@ -1,11 +1,11 @@
 import type { CommandUsage } from '../command-types.ts'
 import type { FlagValues } from '../flags.ts'
-import { JSON_FLAG, defineCommand, parseArguments } from '../define-command.ts'
+import { OUTPUT_FLAG, defineCommand, parseArguments } from '../define-command.ts'
 
 export const STATUS_USAGE: CommandUsage = defineCommand({
   name: 'status',
   summary: 'show what is wrong with the names, the server or the cluster',
-  flags: JSON_FLAG,
+  flags: OUTPUT_FLAG,
   notes: `  Lists each problem with its effect on users and the next step. Exits with code
   1 if a name is down, a problem is an error, or the server does not respond.
   Only an administrator sees the problems of the server and the cluster.

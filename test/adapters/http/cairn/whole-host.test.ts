@@ -115,16 +115,17 @@ test('a client that undrains each listed address ends the rule, if it may', asyn
   expect(await show()).toMatchObject({ rules: [] })
 })
 
-test('piped output has one line for each enabled instance, even a stopped one', async () => {
+test('piped output has one line for each instance, even a disabled or stopped one', async () => {
   await using http = new HttpFixture()
   const { host } = await openTerminal(http, true)
   await http.text(`${REGISTER}&serviceName=a&port=1`)
   await http.text(`${REGISTER}&serviceName=a&port=2&enabled=false`)
-  expect(await host('drain')).toBe(`drained a ${IP}:1\n`)
-  expect(await host('drain', 'keep')).toBe(`drained a ${IP}:1\n`)
+  const both = `drained a ${IP}:1\ndrained a ${IP}:2\n`
+  expect(await host('drain')).toBe(both)
+  expect(await host('drain', 'keep')).toContain(both)
   await http.text(`DELETE /nacos/v1/ns/instance?ip=${IP}&serviceName=a&port=1`)
   expect(await host('show')).toContain('drained, not registered')
-  expect(await host('undrain')).toBe(`undrained a ${IP}:1\n`)
+  expect(await host('undrain')).toContain(`undrained a ${IP}:1\n`)
 })
 
 test('--wait fails while a member serves the host, and only names who is silent', async () => {

@@ -61,13 +61,13 @@ test("an application's access follows its roles and ends when its password chang
   expect(await register('dev', shop)).toBe(200)
   expect(await cairn('role revoke shop writer@dev')).toBe('')
   expect(await register('dev', shop)).toBe(403)
-  await cairn('user password shop', GENERATE)
+  await cairn('user set shop', { ...GENERATE, password: 'true' })
   expect(await register('prod', shop)).toBe(403)
 })
 
 test('a key is printed once, and works until it is removed', async () => {
   await cairn('user add shop', { 'without-password': 'true', role: 'client@prod' })
-  const key = (await cairn('user key shop', { days: '30', note: 'CI' })).trim()
+  const key = (await cairn('key add shop', { days: '30', note: 'CI' })).trim()
   await cairn('auth enable')
   const shop = { username: 'shop', password: key }
   expect(await register('prod', shop)).toBe(200)
@@ -75,20 +75,18 @@ test('a key is printed once, and works until it is removed', async () => {
   expect(output).not.toContain(key.slice(-20))
   const { keys } = JSON.parse(output) as { readonly keys: readonly { readonly id: string }[] }
   expect(keys).toEqual([{ id: key.split('_')[1], note: 'CI', ends: expect.stringMatching(/^20/) }])
-  await cairn('user key shop', { 'remove-key': keys[0]?.id ?? '' })
+  await cairn(`key delete ${keys[0]?.id}`)
   expect(await register('prod', shop)).toBe(403)
   // A wrong id must be reported, or a leaked key would seem to be revoked.
-  await expect(cairn('user key shop', { 'remove-key': 'other' })).rejects.toThrow(
-    'user shop does not exist or has no API key other',
-  )
-  await expect(cairn('user key shop', { days: '0' })).rejects.toThrow(
+  await expect(cairn('key delete other')).rejects.toThrow('key other does not exist')
+  await expect(cairn('key add shop', { days: '0' })).rejects.toThrow(
     'days must be between 1 and 36500',
   )
 })
 
 test('host show causes no denial for a user who may not read records', async () => {
   await cairn('user add shop', { 'without-password': 'true', role: 'client@public' })
-  const key = (await cairn('user key shop')).trim()
+  const key = (await cairn('key add shop')).trim()
   await cairn('auth enable')
   const args: HostArgs = {
     verb: 'show',
@@ -162,7 +160,7 @@ test('authentication can be required one namespace at a time', async () => {
 test('denied clients are listed with the reason', async () => {
   await register('prod')
   await cairn('user add shop', { ...GENERATE, role: 'client@dev' })
-  const key = (await cairn('user key shop')).trim()
+  const key = (await cairn('key add shop')).trim()
   await cairn('auth enable', { yes: 'true' })
   expect(await cairn('auth')).not.toContain('Refused')
   await register('prod')
@@ -224,14 +222,14 @@ test('granting a mistyped role suggests the intended one', async () => {
 
 test('errors for a key without permission include advice', async () => {
   await cairn('user add ann', { 'without-password': 'true' })
-  const key = (await cairn('user key ann')).trim()
+  const key = (await cairn('key add ann')).trim()
   await cairn('auth enable')
   const { origin, host } = new URL(url)
   url = origin.replace(host, `:${key}@${host}`)
   await expect(cairn('user list')).rejects.toThrow(
     'permission denied for user ann. An administrator can grant a role: cairn role grant ann ROLE',
   )
-  await expect(cairn('user password ann', GENERATE)).rejects.toThrow(
+  await expect(cairn('user set ann', { ...GENERATE, password: 'true' })).rejects.toThrow(
     'without entering the current one',
   )
   url = origin.replace(host, `:a-password@${host}`)
@@ -258,13 +256,13 @@ test('administrators have all permissions, and the last one cannot be removed', 
   await cairn('user add ann', GENERATE)
   // While the server was open, anyone could have created an administrator.
   expect(await cairn('auth enable')).toContain('\nAdministrators: ops. Until now anyone')
-  await expect(cairn('user remove ops')).rejects.toThrow('ops is the last administrator')
+  await expect(cairn('user delete ops')).rejects.toThrow('ops is the last administrator')
   await cairn('user add ghost', { 'without-password': 'true', admin: 'true' })
-  await expect(cairn('user remove ops')).rejects.toThrow(
+  await expect(cairn('user delete ops')).rejects.toThrow(
     'ops is the last administrator who can log in',
   )
   await cairn('role grant ann admin')
-  expect(await cairn('user remove ops')).toBe('')
+  expect(await cairn('user delete ops')).toBe('deleted the user ops\n')
   expect(await cairn('user list')).toMatch(/ann +admin +yes +0/)
   await expect(cairn('user show ops')).rejects.toThrow('user ops does not exist')
   await expect(cairn('user add ann', GENERATE)).rejects.toThrow('user ann already exists')
@@ -289,7 +287,7 @@ test('closing a server anonymously explains that the command now needs a login',
 
 test('access changes are listed with their author, newest first', async () => {
   await cairn('user add ops', { 'without-password': 'true', admin: 'true' })
-  const key = (await cairn('user key ops')).trim()
+  const key = (await cairn('key add ops')).trim()
   await cairn('auth enable')
   const { origin } = new URL(url)
   const headers = { authorization: `Bearer ${key}` }
@@ -313,7 +311,7 @@ test('access changes are listed with their author, newest first', async () => {
   expect(table.trim().split('\n')).toHaveLength(3)
   expect(table).toContain('namespace created')
   expect(await cairn('auth log')).toMatch(/authentication enabled +all/)
-  expect(await cairn('auth log', { output: 'yaml' })).toContain('what: "closed"')
+  expect(await cairn('auth log', JSON_ONLY)).toContain('"what": "closed"')
   expect((await fetch(`${origin}/cairn/v1/access/changes`)).status).toBe(403)
 })
 

@@ -22,11 +22,10 @@ async function warningsOf(line: string, ...states: Revisions[]): Promise<string>
   await fixture.request('POST /cairn/v1/users', 'username=anna&role=reader@prod')
   const { key } = await fixture.json('POST /cairn/v1/users/keys', 'username=anna')
 
-  const [command, ...words] = line.split(' ')
+  const [command, ...words] = line.replace('ID', String(key).split('_')[1] ?? '').split(' ')
   const flags = new Map<string, string>()
-  if (words[0] === 'password') flags.set('generate', 'true')
-  if (words[0] === 'key') flags.set('remove-key', String(key).split('_')[1] ?? '')
-  const args = parseAccessCommand(command === 'role' ? 'role' : 'user', words, flags)
+  if (words[0] === 'set') flags.set('password', 'true').set('generate', 'true')
+  const args = parseAccessCommand(command as 'role' | 'user' | 'key', words, flags)
   if (typeof args === 'string') throw new Error(args)
   let warnings = ''
   const exitCode = await runAccessCommand(args, {
@@ -41,24 +40,22 @@ async function warningsOf(line: string, ...states: Revisions[]): Promise<string>
   return warnings
 }
 
-test.each([
-  'user remove anna',
-  'user password anna',
-  'user key anna',
-  'role revoke anna reader@prod',
-])('a revocation warns about a member that does not respond: %s', async (line) => {
-  const warnings = await warningsOf(line, [5, 5])
-  expect(warnings.match(/^warning.*/gm)).toEqual([
-    expect.stringMatching(/member \S+3 has not confirmed this change: it is unreachable/),
-  ])
-})
+test.each(['user delete anna', 'user set anna', 'key delete ID', 'role revoke anna reader@prod'])(
+  'a revocation warns about a member that does not respond: %s',
+  async (line) => {
+    const warnings = await warningsOf(line, [5, 5])
+    expect(warnings.match(/^warning.*/gm)).toEqual([
+      expect.stringMatching(/member \S+3 has not confirmed this change: it is unreachable/),
+    ])
+  },
+)
 
 test('a member that catches up causes no warning, even while other writes go on', async () => {
-  expect(await warningsOf('user remove anna', [5, 5, 4], [9, 6, 5])).toBe('removed user anna\n')
+  expect(await warningsOf('user delete anna', [5, 5, 4], [9, 6, 5])).toBe('')
 })
 
 test('members that stay behind or report no revision are named', async () => {
-  expect(await warningsOf('user remove anna', [5, 4, null])).toMatch(
+  expect(await warningsOf('user delete anna', [5, 4, null])).toMatch(
     /2 has not confirmed.*is lagging\n.*3 has not confirmed.*its version/,
   )
 })

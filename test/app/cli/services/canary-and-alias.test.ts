@@ -45,17 +45,17 @@ test('a rolled back canary stays so until its service file changes', async () =>
     return cairn(`apply ${file} ${flags}`)
   }
   const split = async (): Promise<string | undefined> =>
-    /v=2:\d+/.exec(await cairn('policy web'))?.[0]
+    /v=2:\d+/.exec(await cairn('service show web'))?.[0]
   await cairn('register web 10.0.0.1:80 --persistent --metadata=v=1')
   await cairn('register web 10.0.0.2:80 --persistent --metadata=v=2')
   await apply(5)
-  expect(await cairn('services')).toMatch(/CANARY\n.* v=2:5\n/)
+  expect(await cairn('service list')).toMatch(/ canary v=2:5%\n/)
   expect(await callRoute(url, 'GET /overview')).toMatchObject({
     canaries: [{ name: 'web', canary: [{ selector: 'v=2', percent: 5 }] }],
   })
 
   expect(await cairn('canary rollback web')).toMatch(/^set split to v=2:0 [^]*service file of web/)
-  expect(await cairn('services')).not.toContain('CANARY')
+  expect(await cairn('service list')).not.toContain('canary')
   expect(await apply(5)).toContain('an operator has ended this canary')
   await apply(5, '--owner=second')
   expect(await split()).toBe('v=2:0')
@@ -64,7 +64,7 @@ test('a rolled back canary stays so until its service file changes', async () =>
 
   await cairn('canary promote web')
   await expect(cairn('canary finish web')).rejects.toThrow('both versions')
-  await cairn('drain web 10.0.0.1:80')
+  await cairn('instance drain web 10.0.0.1:80')
   await cairn('canary finish web')
   await apply(5)
   expect(await split()).toBeUndefined()
@@ -83,7 +83,7 @@ test('a changed service file starts the same canary again', async () => {
     await cairn('canary rollback web')
     await apply(between)
     await apply('split = { "v=2" = 5 }')
-    expect(await cairn('policy web')).toContain('v=2:5')
+    expect(await cairn('service show web')).toContain('v=2:5')
   }
   const stale = { serviceName: 'web', decision: 'rollback', expected: '{"split":"v=2:1"}' }
   await expect(callRoute(url, 'PUT /service/canary', stale)).rejects.toThrow('since you read')
@@ -93,19 +93,19 @@ test('an alias appears in names, survives a rename and keeps its label to itself
   await namespaceRequest('POST', `namespaceId=${ID}&namespaceName=Production`)
   await cairn(`register orders 10.0.0.1:80 --persistent --namespace=${ID}`)
   await cairn('register orders 10.0.0.2:80 --persistent --namespace=Test')
-  expect(await cairn('namespace alias Production PROD')).toBe('Production has the DNS alias prod\n')
+  expect(await cairn('namespace set Production --alias=PROD')).toContain('alias to prod')
   await namespaceRequest('PUT', `namespaceId=${ID}&namespaceName=Live`)
-  expect(await cairn('services')).toMatch(`orders.default.prod.nacos.  Live (${ID})`)
+  expect(await cairn('service list')).toMatch(/Live +orders.default.prod.nacos/)
   await cairn('register pay.default.prod.nacos 10.0.0.3:80 --persistent')
   expect(await cairn('namespace list')).toMatch(new RegExp(`Live +${ID} +prod +2 `))
 
   for (const [line, message] of [
-    ['namespace alias Test prod', `already stands for the namespace ${ID}`],
-    ['namespace alias Live test', 'already stands for the namespace Test'],
-    ['namespace alias Live ns', 'reserved'],
-    ['namespace alias Live a_b', 'letters, digits'],
-    ['namespace alias public main', 'needs no DNS alias'],
-    ['namespace alias missing x', 'does not exist'],
+    ['namespace set Test --alias=prod', `already stands for the namespace ${ID}`],
+    ['namespace set Live --alias=test', 'already stands for the namespace Test'],
+    ['namespace set Live --alias=ns', 'reserved'],
+    ['namespace set Live --alias=a_b', 'letters, digits'],
+    ['namespace set public --alias=main', 'needs no DNS alias'],
+    ['namespace set missing --alias=x', 'does not exist'],
     ['register orders 10.0.0.4:80 --persistent --namespace=Prod', 'is the DNS alias'],
   ] as const) {
     await expect(cairn(line)).rejects.toThrow(message)
@@ -115,7 +115,9 @@ test('an alias appears in names, survives a rename and keeps its label to itself
   )
   await expect(namespaceRequest('DELETE', `namespaceId=${ID}`)).rejects.toThrow('remove that alias')
 
-  expect(await cairn('namespace alias Live --undo')).toContain('names with prod no longer resolve')
-  await cairn('namespace alias Test prod')
-  expect(await cairn('services orders')).toMatch(/orders.default.prod.nacos. +Test/)
+  expect(await cairn('namespace set Live --alias=')).toContain(
+    'names with prod would no longer resolve',
+  )
+  await cairn('namespace set Test --alias=prod')
+  expect(await cairn('service list orders')).toMatch(/Test +orders.default.prod.nacos/)
 })

@@ -1,9 +1,6 @@
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
-import { parseServiceCommand } from '../../../../src/app/cli/services/usage.ts'
+import type { CommandContext } from '../../../../src/app/cli/command-types.ts'
+import { parseJob } from '../../../support/parse-job.ts'
 import {
   connectionId,
   parseClusterName,
@@ -24,20 +21,16 @@ afterEach(() => fixture[Symbol.asyncDispose]())
 
 /** Deregisters an address of `orders`. Returns the output, and the exit code if it is not 0. */
 async function deregister(address: string, flags: Record<string, string> = {}): Promise<string> {
-  const args = parseServiceCommand(
-    'deregister',
-    ['orders', address],
-    new Map(Object.entries(flags)),
-  )
-  if (typeof args === 'string') throw new Error(args)
+  const job = parseJob(`instance delete orders ${address}`, flags)
+  if (typeof job === 'string') throw new Error(job)
   let printed = ''
-  const code = await runServiceCommand(args, {
+  const code = await job({
     url,
     zone: 'nacos.',
-    write: (text) => (printed += text),
-    writeStderr: (text) => (printed += `note: ${text}`),
+    write: (text: string) => void (printed += text),
+    writeStderr: (text: string) => void (printed += `note: ${text}`),
     waitForSignal: () => new Promise(() => {}),
-  })
+  } as CommandContext)
   return code === 0 ? printed : `${printed}exit ${code}`
 }
 
@@ -57,7 +50,7 @@ async function registerOverGrpc(ip: string, clusterName = 'DEFAULT', groupName =
   return id
 }
 
-test('deregister warns that a connected client holds the instance, and succeeds', async () => {
+test('instance delete warns that a connected client holds the instance, and succeeds', async () => {
   const connection = await registerOverGrpc('10.0.0.7')
   await fixture.text(`${REGISTER}&ip=10.0.0.7&ephemeral=false`)
   expect(await deregister('10.0.0.7:80')).toBe(
@@ -72,7 +65,7 @@ test('deregister warns that a connected client holds the instance, and succeeds'
   )
 })
 
-test('deregister warns of a connected client that waited behind an HTTP client', async () => {
+test('instance delete warns of a connected client that waited behind an HTTP client', async () => {
   await registerOverGrpc('10.0.0.7')
   await fixture.text(`${REGISTER}&ip=10.0.0.7`)
   const output = await deregister('10.0.0.7:80')
@@ -86,28 +79,5 @@ test('the commands that deregister offers name the same instance', async () => {
   const output = await deregister('[fd00::7]:80', { group: 'shop', cluster: 'east' })
   expect(output).toContain(
     "cairn instance drain orders '[fd00::7]:80' --group shop --cluster east --nacos\n",
-  )
-})
-
-test('deregister waits for an older server to remove the instance of a gRPC client', async () => {
-  const listed = { ip: '10.0.0.7', port: 80, cluster: 'DEFAULT', isEphemeral: true }
-  // The first read after the DELETE still has the instance.
-  let staleReads = Infinity
-  await using server = createServer(({ method }, response) => {
-    const instances = staleReads-- > 0 ? [{ ...listed, client: { ip: '10.0.0.5' } }] : []
-    if (method === 'DELETE') staleReads = 1
-    response.setHeader('content-type', 'application/json')
-    response.end(
-      JSON.stringify(
-        method === 'DELETE'
-          ? { code: 0, data: 'ok' }
-          : { instances, namespaces: [], namesAtRisk: [] },
-      ),
-    )
-  })
-  await once(server.listen(0, '127.0.0.1'), 'listening')
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  expect(await deregister('10.0.0.7:80')).toBe(
-    'deregistered orders 10.0.0.7:80 (ephemeral, cluster DEFAULT)\n',
   )
 })

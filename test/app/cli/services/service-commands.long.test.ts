@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { fetchWithKey } from '../../../../src/app/remote/api-client.ts'
-import { runServiceCommand } from '../../../../src/app/cli/services/commands.ts'
-import { parseServiceCommand, SERVICE_VERBS } from '../../../../src/app/cli/services/usage.ts'
+import type { CommandContext } from '../../../../src/app/cli/command-types.ts'
+import { parseJob } from '../../../support/parse-job.ts'
 import { hashLabel } from '../../../../src/core/dns/labels.ts'
 import {
   parseGroupName,
@@ -26,23 +26,20 @@ afterEach(() => fixture[Symbol.asyncDispose]())
 
 /** Runs a command and returns its output, followed by the exit code if it is not 0. */
 async function cairn(line: string, flags: Readonly<Record<string, string>> = {}): Promise<string> {
-  const [name, ...args] = line.split(' ')
-  const verb = SERVICE_VERBS.find((candidate) => candidate === name)
-  if (verb === undefined) throw new Error(`no command ${name}`)
-  const parsed = parseServiceCommand(verb, args, new Map(Object.entries(flags)))
-  if (typeof parsed === 'string') return parsed
+  const job = parseJob(line, flags)
+  if (typeof job === 'string') return job
   let printed = ''
   const stopped = new Promise<true>((resolve) => (stop = resolve))
   const write = (text: string): string => (printed += text)
-  const code = await runServiceCommand(parsed, {
+  const code = await job({
     get url() {
       return url
     },
     zone: 'nacos.',
     write,
-    writeStderr: (text) => (printed += `note: ${text}`),
+    writeStderr: (text: string) => void (printed += `note: ${text}`),
     waitForSignal: () => stopped,
-  })
+  } as unknown as CommandContext)
   return code === 0 ? printed : `${printed}exit ${code}`
 }
 
@@ -52,30 +49,30 @@ interface Row {
 }
 
 test('services are listed with their health and their names in DNS', async () => {
-  expect(await cairn('services')).toBe('note: no services are registered\n')
-  expect(await cairn('services', { output: 'json' })).toBe('[]\n')
+  expect(await cairn('service list')).toBe('note: no services found\n')
+  expect(await cairn('service list', { output: 'json' })).toBe('[]\n')
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   await cairn('register pay.ment 10.0.0.8:80', { persistent: 'true', group: 'shop' })
-  expect(await cairn('services')).toBe(
-    'SERVICE   GROUP          HEALTHY  INSTANCES  DNS                          NAMESPACE  OVERRIDDEN  STATUS  REASONS\n' +
-      'orders    DEFAULT_GROUP  1        1          orders.nacos.                public     0           ok\n' +
-      'pay.ment  shop           1        1          pay.ment.shop.public.nacos.  public     0           ok\n',
+  expect(await cairn('service list')).toBe(
+    'SERVICE   STATUS  HEALTHY  GROUP          NAMESPACE  DNS                         NOTE\n' +
+      'orders    ok      1/1      DEFAULT_GROUP  public     orders.nacos\n' +
+      'pay.ment  ok      1/1      shop           public     pay.ment.shop.public.nacos\n',
   )
-  expect(await cairn('services pay*t')).toContain('pay.ment')
-  await expect(cairn('services o*t')).rejects.toThrow('no service matches o*t')
+  expect(await cairn('service list pay*t')).toContain('pay.ment')
+  expect(await cairn('service list o*t')).toBe('note: no services found\n')
 })
 
 test('services of all namespaces are listed, and why finds one by its namespace', async () => {
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   await cairn('register orders 10.0.0.8:8080', { persistent: 'true', namespace: 'prod' })
   const dnsOf = async (flags = {}): Promise<readonly string[]> => {
-    const rows = JSON.parse(await cairn('services', { output: 'json', ...flags })) as Row[]
+    const rows = JSON.parse(await cairn('service list', { output: 'json', ...flags })) as Row[]
     return rows.map(({ dns, namespace }) => `${namespace} ${dns}`)
   }
   const inProd = 'prod orders.default.prod.nacos.'
   expect(await dnsOf()).toEqual(['public orders.nacos.', inProd])
   expect(await dnsOf({ namespace: 'prod' })).toEqual([inProd])
-  expect(await cairn('services', { namespace: 'test' })).toContain('in namespace test')
+  await expect(cairn('service list', { namespace: 'test' })).rejects.toThrow('does not exist')
   const why = await cairn('why orders', { namespace: 'prod' })
   expect(why).toContain('DEFAULT_GROUP@@orders in prod')
   expect(why).toContain('10.0.0.8:8080')
@@ -98,7 +95,7 @@ test('a colliding DNS name is shown only for the service that owns it', async ()
   await fixture.text('POST /nacos/v1/ns/service?serviceName=billing')
   await cairn('register Billing 10.0.0.7:8080', { persistent: 'true' })
   const rows = async (): Promise<Record<string, string>> => {
-    const listed = JSON.parse(await cairn('services', { output: 'json' })) as readonly {
+    const listed = JSON.parse(await cairn('service list', { output: 'json' })) as readonly {
       readonly service: string
       readonly dns: string
     }[]
@@ -115,7 +112,7 @@ test('a colliding DNS name is shown only for the service that owns it', async ()
 test('service patterns are case-insensitive', async () => {
   await cairn('register Pay 10.0.0.7:8080', { persistent: 'true', group: 'Shop' })
   for (const pattern of ['pay', 'PA', 'p*Y']) {
-    expect(await cairn(`services ${pattern}`, { group: 'shop' })).toMatch(/^Pay +Shop/m)
+    expect(await cairn(`service list ${pattern}`, { group: 'shop' })).toMatch(/^Pay .* Shop/m)
   }
 })
 
@@ -166,10 +163,10 @@ test('a user sees only the services of permitted namespaces', async () => {
   const { key } = JSON.parse(await post('users/keys', { username: 'ann' })) as { key: string }
   await post('access/close', {})
   url = withKey(key)
-  const rows = JSON.parse(await cairn('services', { output: 'json' })) as Row[]
+  const rows = JSON.parse(await cairn('service list', { output: 'json' })) as Row[]
   expect(rows.map(({ namespace }) => namespace)).toEqual(['prod'])
   url = withKey('none')
-  await expect(cairn('services')).rejects.toThrow('the API key in CAIRN_KEY is invalid')
+  await expect(cairn('service list')).rejects.toThrow('the API key in CAIRN_KEY is invalid')
 })
 
 test('registration errors use the same messages as other commands', async () => {
@@ -201,13 +198,13 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
   const why = await cairn('why orders')
   expect(why).toMatch(/^orders\.nacos\. SRV: NOERROR, service DEFAULT_GROUP@@orders in public\n/)
   expect(why).toMatch(/ A: NOERROR, 10\.0\.0\.7\nStatus: ok\n.*\nyes +10\.0/)
-  expect(await cairn('drain orders 10.0.0.7:8080')).toMatch(
+  expect(await cairn('instance drain orders 10.0.0.7:8080')).toMatch(
     /^note: .*\nDEFAULT_GROUP@@orders 10\.0\.0\.7:8080 is drained; .* DNS caches by \d{4}-.*Z\n$/,
   )
-  expect(await cairn('drain orders 10.0.0.7:8080', { undo: 'true' })).toBe(
+  expect(await cairn('instance undrain orders 10.0.0.7:8080')).toBe(
     'DEFAULT_GROUP@@orders 10.0.0.7:8080 is no longer drained\n',
   )
-  await cairn('deregister orders 10.0.0.7:8080', { persistent: 'true' })
+  await cairn('instance delete orders 10.0.0.7:8080', { persistent: 'true' })
   expect(await cairn('why orders')).toBe(
     'orders.nacos. SRV: NOERROR, service DEFAULT_GROUP@@orders in public: ' +
       'the service has no instances. See cairn history orders.nacos\n' +
@@ -215,8 +212,8 @@ test('why shows which instances DNS returns, and drain removes one', async () =>
       'Status: stopped: all instances have deregistered or disconnected\n',
   )
   expect(await cairn('history orders.nacos')).toMatch(/10\.0\.0\.7:8080 +left/)
-  await expect(cairn('drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
-    'DEFAULT_GROUP@@orders in public has no instance 10.0.0.7:8080 in cluster east',
+  await expect(cairn('instance drain orders 10.0.0.7:8080', { cluster: 'east' })).rejects.toThrow(
+    'instance 10.0.0.7:8080 does not exist in cluster east of orders',
   )
   expect(await cairn('why orderz')).toMatch(/^orderz\.nacos\. SRV: NXDOMAIN.*exit 4$/s)
 })
@@ -226,22 +223,24 @@ test('drain and override accept the DNS name of a service', async () => {
   const query = 'serviceName=shop@@orders&namespaceId=prod&ip=10.0.0.7&port=80'
   await fetchWithKey(`${url}/nacos/v1/ns/instance?${query}`, { method: 'POST' })
   const target = 'orders.shop.prod.nacos 10.0.0.7:80'
-  expect(await cairn(`override ${target}`, { weight: '2' })).toMatch(/^shop@@orders .* overridden/)
-  expect(await cairn(`drain ${target}`)).toMatch(/^shop@@orders 10\.0\.0\.7:80 is drained/m)
+  expect(await cairn(`instance set ${target}`, { weight: '2' })).toMatch(/^orders .* overridden/m)
+  expect(await cairn(`instance drain ${target}`)).toMatch(
+    /^shop@@orders 10\.0\.0\.7:80 is drained/m,
+  )
   expect(await cairn('why orders', scope)).toMatch(/ 10\.0\.0\.7:80 .*draining.*weight 2/)
   // Without the zone, or with a group, the argument is only ever a service name.
   const missing = { code: 'not_found' }
-  await expect(cairn('drain orders.shop.prod 10.0.0.7:80')).rejects.toMatchObject(missing)
-  await expect(cairn(`drain ${target}`, { group: 'other' })).rejects.toMatchObject(missing)
-  await expect(cairn('drain none.nacos 10.0.0.7:80')).rejects.toMatchObject(missing)
+  await expect(cairn('instance drain orders.shop.prod 10.0.0.7:80')).rejects.toMatchObject(missing)
+  await expect(cairn(`instance drain ${target}`, { group: 'other' })).rejects.toMatchObject(missing)
+  await expect(cairn('instance drain none.nacos 10.0.0.7:80')).rejects.toMatchObject(missing)
 })
 
-test('override replaces client values, why shows both, and --undo removes it', async () => {
+test('override replaces client values, why shows both, and --reset removes it', async () => {
   const client = 'nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080'
   await fetchWithKey(`${url}/${client}`, { method: 'POST' })
-  const at = 'override orders 10.0.0.7:8080'
-  const orders = 'DEFAULT_GROUP@@orders 10.0.0.7:8080'
-  expect(await cairn(at, { weight: '0.5', metadata: 'zone=b', for: '8h' })).toBe(
+  const at = 'instance set orders 10.0.0.7:8080'
+  const orders = 'orders 10.0.0.7:8080'
+  expect(await cairn(at, { weight: '0.5', metadata: 'zone=b', for: '8h' })).toContain(
     `${orders} is overridden until 2026-11-20T08:00:00.000Z, or until the instance is removed\n`,
   )
   await fetchWithKey(`${url}/${client}`, { method: 'POST' })
@@ -249,38 +248,33 @@ test('override replaces client values, why shows both, and --undo removes it', a
     '(overridden, last by 127.0.0.1: weight 0.5 instead of 1 until 2026-11-20T08:00:00.000Z; ' +
       'metadata {"zone":"b"} instead of {"zone":null} until 2026-11-20T08:00:00.000Z)',
   )
-  expect(await cairn('services', { output: 'json' })).toContain('"overridden": 1')
-  expect(await cairn(at, { undo: 'true' })).toBe(`${orders}: override removed\n`)
-  expect(await cairn(at, { undo: 'true' })).toBe(`${orders} has no override; nothing changed\n`)
+  expect(await cairn('service list', { output: 'json' })).toContain('"overridden": 1')
+  expect(await cairn(at, { reset: 'true' })).toContain('set weight to 1 (was 0.5)')
+  expect(await cairn(at, { reset: 'true' })).toBe('no changes\n')
   expect(await cairn(at, { enabled: 'maybe' })).toBe('--enabled must be one of true, false')
 })
 
 test.each([
   ['register orders', {}, 'usage: cairn register SERVICE ADDRESS:PORT'],
   ['register orders 10.0.0.7', {}, '10.0.0.7 is not ADDRESS:PORT: the port is missing'],
-  ['services', { output: 'xml' }, '--output must be one of table, json, yaml'],
+  ['service list', { output: 'xml' }, '--output must be one of table, json, yaml'],
   [
     'register orders 10.0.0.7:80',
     { weight: 'much' },
     '--weight must be a number from 0 to 10000, not "much"',
   ],
   [
-    'override orders 10.0.0.7:80',
-    {},
-    'override needs --weight, --enabled or --metadata, or --undo to remove an override',
-  ],
-  [
-    'override orders 10.0.0.7:80',
+    'instance set orders 10.0.0.7:80',
     { weight: 'abc' },
     '--weight must be a number from 0 to 10000, not "abc"',
   ],
   [
-    'override orders 10.0.0.7:80',
+    'instance set orders 10.0.0.7:80',
     { weight: '2', for: 'soon' },
     '--for must be a duration such as 90m, 8h or 7d, not "soon"',
   ],
   [
-    'override orders 10.0.0.7:80',
+    'instance set orders 10.0.0.7:80',
     { metadata: 'zone' },
     '--metadata must be KEY=VALUE,KEY=VALUE; got zone',
   ],
@@ -302,7 +296,7 @@ test('history shows changes and the DNS answer at a given time', async () => {
   expect(await cairn('history stock.shop.nacos')).toMatch(/10\.0\.0\.9:80 +joined/)
   await cairn('register orders 10.0.0.7:8080', { persistent: 'true' })
   await fixture.text('PUT /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.7&port=8080&weight=2')
-  await cairn('drain orders 10.0.0.7:8080')
+  await cairn('instance drain orders 10.0.0.7:8080')
   fixture.clock.pass(60_000)
   const time = String.raw`2026-11-20T00:00:00.000Z`
   const rows = [
@@ -318,7 +312,7 @@ test('history shows changes and the DNS answer at a given time', async () => {
   expect(then).toMatch(/\nno +10.0.0.7:8080 +DEFAULT +2 +drained/)
   expect(then).toMatch(/\n\nPreceding changes:\nTIME/)
   await fixture.text('POST /nacos/v1/ns/instance?serviceName=bills&ip=10.0.0.7&port=80')
-  await cairn('override bills 10.0.0.7:80', { weight: '0.5' })
+  await cairn('instance set bills 10.0.0.7:80', { weight: '0.5' })
   expect(await cairn('history bills', { at: '2026-12-01 12:00' })).toMatch(
     /healthy \(overridden by 127.0.0.1: weight 0.5 instead of 1\)/,
   )
@@ -337,32 +331,36 @@ test('deregister removes instances of both kinds and prints what it removed', as
   await cairn('register orders 10.0.0.7:80', PERSISTENT)
   await fixture.text('POST /nacos/v1/ns/instance?serviceName=orders&ip=10.0.0.8&port=80')
   await cairn('register orders [2001:DB8:0::7]:80', { ...PERSISTENT, cluster: 'east' })
-  expect(await cairn('deregister orders 10.0.0.7:80')).toBe(
+  expect(await cairn('instance delete orders 10.0.0.7:80')).toBe(
     'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n',
   )
-  expect(await cairn('deregister orders 10.0.0.8:80')).toContain('(ephemeral, cluster DEFAULT)')
-  expect(await cairn('deregister orders [2001:db8::7]:80')).toContain('(persistent, cluster east)')
+  expect(await cairn('instance delete orders 10.0.0.8:80')).toContain(
+    '(ephemeral, cluster DEFAULT)',
+  )
+  expect(await cairn('instance delete orders [2001:db8::7]:80')).toContain(
+    '(persistent, cluster east)',
+  )
   expect(await cairn('why orders')).toContain('the service has no instances')
 })
 
-test('deregister of an absent instance succeeds with a note', async () => {
+test('instance delete fails for an absent instance', async () => {
   await cairn('register orders 10.0.0.7:80', PERSISTENT)
-  for (const instance of ['orders 10.0.0.7:81', 'odrers 10.0.0.7:80']) {
-    expect(await cairn(`deregister ${instance}`)).toBe(
-      `note: ${instance} is not registered; nothing was removed\n`,
-    )
-  }
-  expect(await cairn('deregister orders 10.0.0.7:80', { cluster: 'east' })).toMatch(
-    /nothing was removed.*cluster DEFAULT.*\n$/,
-  )
+  const missing = { code: 'not_found' }
+  for (const instance of ['orders 10.0.0.7:81', 'odrers 10.0.0.7:80'])
+    await expect(cairn(`instance delete ${instance}`)).rejects.toMatchObject(missing)
+  await expect(
+    cairn('instance delete orders 10.0.0.7:80', { cluster: 'east' }),
+  ).rejects.toMatchObject(missing)
 })
 
 test('deregister fails if the instance stays registered', async () => {
   await cairn('register orders 10.0.0.7:80', { ...PERSISTENT, cluster: 'east' })
   await cairn('register orders 10.0.0.7:80', { ...PERSISTENT, cluster: 'west' })
-  expect(await cairn('deregister orders 10.0.0.7:80')).toMatch(/cluster east.*--cluster.*\nexit 1$/)
+  expect(await cairn('instance delete orders 10.0.0.7:80')).toMatch(
+    /cluster east.*--cluster.*\nexit 1$/,
+  )
   await fixture.text('POST /nacos/v1/ns/instance?serviceName=pay&ip=10.0.0.8&port=80')
-  expect(await cairn('deregister pay 10.0.0.8:80', PERSISTENT)).toMatch(/ephemeral.*\nexit 1$/)
+  expect(await cairn('instance delete pay 10.0.0.8:80', PERSISTENT)).toMatch(/ephemeral.*\nexit 1$/)
 })
 
 test.each([
@@ -381,7 +379,7 @@ test.each([
   }
   const dnsName = typed.replace('HASH', hashLabel(ref))
   await cairn(`register ${name} 10.0.0.7:80`, { ...PERSISTENT, group, namespace })
-  await cairn(`deregister ${name} 10.0.0.7:80`, { group, namespace })
+  await cairn(`instance delete ${name} 10.0.0.7:80`, { group, namespace })
   const service = `serviceName=${name}&groupName=${group}&namespaceId=${namespace}`
   expect(await fixture.text(`DELETE /nacos/v1/ns/service?${service}`)).toBe('ok')
   expect(await cairn(`why ${dnsName}`)).toContain('exit 4')
@@ -404,17 +402,17 @@ test('register reports the change and the DNS name', async () => {
   expect(await cairn(line, { ...PERSISTENT, weight: '2' })).toContain(
     `updated 127.0.0.1:8443\n${name}note: warning: replaced the instance: set weight to 2 (was 1)`,
   )
-  expect(await cairn('services web.shop.prod.nacos')).toMatch(/^web +shop .* prod /m)
-  await cairn('drain web.shop.prod.nacos :8443')
+  expect(await cairn('service list web.shop.prod.nacos')).toMatch(/^web .* shop +prod /m)
+  await cairn('instance drain web.shop.prod.nacos :8443')
   expect(await cairn(line, PERSISTENT)).toContain('note: the instance is still drained')
-  expect(await cairn('deregister web.shop.prod.nacos :8443')).toContain('deregistered web')
+  expect(await cairn('instance delete web.shop.prod.nacos :8443')).toContain('deregistered web')
   expect(await cairn('register primary.db :5432', PERSISTENT)).toContain('or primary.db.nacos')
 })
 
 test('a service whose name looks like a DNS name keeps that name', async () => {
   await cairn('register web.nacos :80', { ...PERSISTENT, group: 'DEFAULT_GROUP' })
   await cairn('register web :80', PERSISTENT)
-  expect(await cairn('drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /m)
+  expect(await cairn('instance drain web.nacos :80')).toMatch(/^DEFAULT_GROUP@@web\.nacos /m)
 })
 
 test('an instance registered with a check is pending in why, services and history', async () => {
@@ -423,40 +421,40 @@ test('an instance registered with a check is pending in why, services and histor
     /check of web to https:\/healthz,interval=5s,rise=2,status=200\n.*registered .*pending/s,
   )
   expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
-  expect(await cairn('services')).toMatch(/PENDING .*\nweb .* 1 +stopped +starting\n$/)
+  expect(await cairn('service list')).toMatch(/\nweb +stopped +0\/1 .*starting/)
   expect(await cairn('history web')).toMatch(/joined +pending/)
-  expect(await cairn('checks web.nacos')).toMatch(/check: https:.* pending +no result yet/s)
+  expect(await cairn('service show web.nacos')).toMatch(/Check +https:.* pending .*no result yet/s)
   fixture.clock.pass(100)
-  expect(await cairn('checks web')).toMatch(/ healthy +1\/1 +passed/)
+  expect(await cairn('service show web')).toMatch(/ healthy .* passed/)
   expect(JSON.parse(await cairn('register web :8443', { ...flags, output: 'json' }))).toEqual([
     { changed: false, outcome: 'unchanged', address: '127.0.0.1:8443', dns: 'web.nacos' },
   ])
 })
 
-test('policy creates the service, changes single keys and reports what changed', async () => {
-  const line = 'policy db ttl=5s names.db-read=role=replica;role=primary check=postgres,user=m'
-  expect(await cairn(line)).toBe(
+test('service add and set change single keys and report what changed', async () => {
+  const policy = 'db ttl=5s names.db-read=role=replica;role=primary check=postgres,user=m'
+  expect(await cairn(`service add ${policy}`)).toBe(
     'created the service db\nset the check of db to postgres,user=m\nset ttl to 5s\n' +
       'set names.db-read to role=replica;role=primary\n',
   )
-  expect(await cairn(line)).toBe('no changes\n')
-  expect(await cairn('policy db.nacos ttl= check= fail_open=false')).toBe(
+  expect(await cairn(`service set ${policy}`)).toBe('no changes\n')
+  expect(await cairn('service set db.nacos ttl= check= fail_open=false')).toBe(
     'removed the check of db (was postgres,user=m)\nremoved ttl (was 5s)\nset fail_open to false\n',
   )
-  expect(JSON.parse(await cairn('policy db', { output: 'json' }))).toEqual([
-    { key: 'names.db-read', value: 'role=replica;role=primary' },
-    { key: 'fail_open', value: 'false' },
-  ])
+  expect(JSON.parse(await cairn('service show db', { output: 'json' })).metadata).toEqual({
+    'dns.name.db-read': 'role=replica;role=primary',
+    'dns.fail_open': 'false',
+  })
   await expect(cairn('register db-read.nacos :5432', PERSISTENT)).rejects.toThrow('extra name')
-  await expect(cairn('policy absent ttl=')).rejects.toMatchObject({ code: 'not_found' })
+  await expect(cairn('service set absent ttl=')).rejects.toMatchObject({ code: 'not_found' })
 })
 
 test('drain --wait returns after the caches expire, and fails if the drain is ended', async () => {
   await cairn('register web :80', PERSISTENT)
-  await cairn('drain web :80', { owner: 'host1' })
-  expect(await cairn('drain web :80', { undo: 'true', owner: 'host2' })).toContain('stays drained')
+  await cairn('instance drain web :80', { owner: 'host1' })
+  expect(await cairn('instance undrain web :80', { owner: 'host2' })).toContain('stays drained')
   fixture.clock.pass(2_500)
-  const waiting = cairn('drain web :80', { wait: 'true' })
+  const waiting = cairn('instance drain web :80', { wait: 'true' })
   const undo = (): Promise<unknown> =>
     fixture.json('DELETE /cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
   const revision = fixture.member.registry.snapshot.revision
@@ -464,9 +462,11 @@ test('drain --wait returns after the caches expire, and fails if the drain is en
   await undo()
   expect(await waiting).toMatch(/was ended.*\nexit 1$/)
 
-  await cairn('drain web :80')
+  await cairn('instance drain web :80')
   fixture.clock.pass(3_000)
-  expect(await cairn('drain web :80', { wait: 'true' })).toMatch(/already drained.*has expired/s)
+  expect(await cairn('instance drain web :80', { wait: 'true' })).toMatch(
+    /already drained.*has expired/s,
+  )
 })
 
 test.each([
@@ -476,12 +476,11 @@ test.each([
   ['register web :80', { check: 'http,rise=often' }, 'rise must be an integer'],
   ['register web :80', { check: 'redis,password=x' }, 'use password_file'],
   ['register web :80', { check: '{"type":' }, 'not valid JSON'],
-  ['drain web :80', { wait: 'true', undo: 'true' }, 'cannot be combined'],
-  ['policy web tll=5s', {}, 'did you mean ttl'],
-  ['policy web ttl=soon', {}, 'ttl: expected a duration'],
-  ['policy web route=role=master', {}, 'role must be primary or replica'],
-  ['policy web ttl=1s ttl=2s', {}, 'ttl is set twice'],
-  ['policy web ttl=1s', { cluster: 'a' }, '--cluster applies only to check='],
+  ['service set web tll=5s', {}, 'did you mean ttl'],
+  ['service set web ttl=soon', {}, 'ttl: expected a duration'],
+  ['service set web route=role=master', {}, 'role must be primary or replica'],
+  ['service set web ttl=1s ttl=2s', {}, 'ttl is set twice'],
+  ['service set web ttl=1s', { cluster: 'a' }, '--cluster applies only to check='],
 ] as const)('%s %j is a usage error: %s', async (line, flags, text) => {
   expect(await cairn(line, flags)).toContain(text)
 })
@@ -492,59 +491,65 @@ test('a password that only server_name seems to protect causes a warning', async
   writeFileSync(file, 'secret')
   const check = `check=redis,password_file=${file},server_name=db.test`
   const warning = 'warning: the check verifies no certificate'
-  expect(await cairn(`policy db ${check}`)).toContain(`note: ${warning}`)
-  expect(await cairn('checks db')).toContain(warning)
-  expect(await cairn(`policy db ${check},verify=true`)).not.toContain('warning')
+  expect(await cairn(`service add db ${check}`)).toContain(`note: ${warning}`)
+  expect(await cairn('service show db')).toContain(warning)
+  expect(await cairn(`service set db ${check},verify=true`)).not.toContain('warning')
 })
 
 test("an extra name cannot be used to register or to change its service's policy", async () => {
-  await cairn('policy db route=role=primary names.db-read=role=replica')
+  await cairn('service add db route=role=primary names.db-read=role=replica')
   const error = 'db-read.nacos is an extra name of the service db'
-  await expect(cairn('policy db-read.nacos route=role=replica')).rejects.toThrow(error)
+  await expect(cairn('service set db-read.nacos route=role=replica')).rejects.toThrow(error)
   await expect(cairn('register db-read.nacos 10.0.0.7:80', { persistent: 'true' })).rejects.toThrow(
     error,
   )
-  expect(await cairn('policy db-read.nacos')).toMatch(/^route +role=primary$/m)
+  expect(await cairn('service show db-read.nacos')).toMatch(/ route=role=primary$/m)
 })
 
 test.each([{}, { group: 'shop', namespace: 'prod' }] as Record<string, string>[])(
   'no command creates a service that shadows an extra name, with %j',
   async (scope) => {
-    await cairn('policy db names.db-read=role=replica', scope)
+    await cairn('namespace add prod')
+    await cairn('service add db names.db-read=role=replica', scope)
     const error = 'db-read is an extra name of the service db'
-    await expect(cairn('policy db-read ttl=5s', scope)).rejects.toThrow(error)
+    await expect(cairn('service add db-read ttl=5s', scope)).rejects.toThrow(error)
     for (const flags of [PERSISTENT, { check: 'tcp' }]) {
       await expect(cairn('register db-read :80', { ...scope, ...flags })).rejects.toThrow(error)
     }
-    expect(await cairn('services')).not.toContain('db-read')
-    await cairn('policy db names.db-read=', scope)
-    expect(await cairn('policy db-read ttl=5s', scope)).toContain('created the service db-read')
+    expect(await cairn('service list')).not.toContain('db-read')
+    await cairn('service set db names.db-read=', scope)
+    expect(await cairn('service add db-read ttl=5s', scope)).toContain(
+      'created the service db-read',
+    )
   },
 )
 
 test.each([{}, { cluster: 'east' }] as Record<string, string>[])(
   'register --check prints the check that it replaces, with %j',
   async (scope) => {
-    await cairn('policy web check=http:/up', scope)
+    await cairn('service add web')
+    await cairn('service set web check=http:/up', scope)
     expect(await cairn('register web :80', { ...PERSISTENT, ...scope, check: 'tcp' })).toMatch(
       /^set the check of .* to tcp \(was http:\/up,status=200\)\n/,
     )
   },
 )
 
-test('policy warns about a split selector that matches no instance', async () => {
+test('service set warns about a split selector that matches no instance', async () => {
   await cairn('register api :79', PERSISTENT)
   await cairn('register api :80', { ...PERSISTENT, metadata: 'version=v2' })
-  expect(await cairn('policy api split=version=v2:5')).toBe('set split to version=v2:5\n')
-  expect(await cairn('policy api split=version=v3:5')).toContain(
+  expect(await cairn('service set api split=version=v2:5')).toBe('set split to version=v2:5\n')
+  expect(await cairn('service set api split=version=v3:5')).toContain(
     'note: no instance in DNS matches version=v3',
   )
 })
 
 test('drain warns only when no instance remains', async () => {
   for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
-  expect(await cairn('drain web :80')).not.toContain('note:')
-  expect(await cairn('drain web :81')).toContain('web.nacos would have no healthy instance')
+  expect(await cairn('instance drain web :80')).not.toContain('note:')
+  expect(await cairn('instance drain web :81')).toContain(
+    'web.nacos would have no healthy instance',
+  )
 })
 
 test('why retries while explanations are rate-limited', async () => {

@@ -60,7 +60,6 @@ export function connectTo(
     services: listServices,
     countServices: async (namespace) => (await listServices(namespace)).length,
     checkServer: () => nacos.checkServer(),
-    cairnMetadata: async () => undefined,
     subscribers: async () => [],
     connect: (namespace, listener) => nacos.connect(namespace, listener, async () => []),
     mirrorConfigs(namespace, listener) {

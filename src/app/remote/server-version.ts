@@ -1,0 +1,38 @@
+/**
+ * A server ignores the parameters that it does not know, so an old one could make another change
+ * than the command asks for. A command therefore reads the server's version before its first write.
+ * Reads are not checked, so that `cairn backup` and `cairn cluster status` work before an upgrade.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { PREVIOUS_RELEASE } from '../../core/cluster/upgrade-path.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import { isVersionBefore } from '../../kernel/version.ts'
+import { displayUrl } from './server-url.ts'
+
+/** The servers that the running command has found to be recent enough. */
+const checkedServers = new AsyncLocalStorage<Set<string>>()
+
+/** Runs a command, whose writes then go only to a server of the previous release or later. */
+export function withVersionCheck<T>(command: () => T): T {
+  return checkedServers.run(new Set(), command)
+}
+
+/**
+ * Throws if `server` is too old for the running command. `fetchVersion` returns null if the server
+ * does not respond, or if the caller has no permission at all. The write then fails anyway.
+ */
+export async function requireRecentServer(
+  server: string,
+  fetchVersion: () => Promise<string | null>,
+): Promise<void> {
+  const checked = checkedServers.getStore()
+  const name = displayUrl(server)
+  if (checked === undefined || checked.has(name)) return
+  const version = await fetchVersion()
+  if (version !== null && isVersionBefore(version, PREVIOUS_RELEASE)) {
+    const facts = `it runs ${version}, and this command needs ${PREVIOUS_RELEASE} or later`
+    const message = `the server is too old (${facts}); nothing was changed. Upgrade the server`
+    throw new CairnError('unavailable', message)
+  }
+  checked.add(name)
+}

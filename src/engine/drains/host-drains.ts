@@ -116,7 +116,10 @@ export class HostDrains {
     return !hasSameDrains(before, registry.find(grant.action.service, key))
   }
 
-  /** Ends a host's drain for one instance, even if the instance is gone. Returns true if anything has changed. */
+  /**
+   * Ends a host's drain for one instance, even if the instance is gone.
+   * Returns true if anything has changed.
+   */
   async endAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
     const { registry, naming, addressRules } = this.#deps
     const wasKept = await addressRules.release(grant, key)

@@ -32,7 +32,7 @@ test('services of a remote registry stay resolvable while their clients migrate'
     return (await runCairn([...args, '--server', server.url])).stdout
   }
   await isAnswered('10.0.0.1', '10.0.0.2')
-  expect(await run('service list')).toMatch(/^orders +ok .* from old$/m)
+  expect(await run('service', 'list')).toMatch(/^orders +ok .* from old$/m)
   expect(await run('why', 'orders')).toMatch(/^yes +10\.0\.0\.2:80 .* old$/m)
   expect(await run('history', 'orders')).toMatch(
     /10\.0\.0\.2:80 +joined +imported from old +bridge old$/m,

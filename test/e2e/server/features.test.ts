@@ -296,8 +296,7 @@ test('a service shows its aliases, and a host is known by its record', async () 
   expect(
     await runCairn(['record', 'show', 'wiki.example', `--server=${server().url}`]),
   ).toMatchObject({
-    stdout: expect.stringMatching(/ pages\.nacos\.\n$/),
-    stderr: expect.stringContaining('note: wiki.example. CNAME: target missing'),
+    stdout: expect.stringMatching(/ pages\.nacos\. +target missing\n$/),
   })
   await define('pages', { instances: ['10.9.7.1:80'], check: { type: 'none' } })
   expect(await outputOf('service show pages')).toMatch(/aliases:? +wiki\.example/i)

@@ -142,14 +142,16 @@ const EXCEPTIONS: readonly RegExp[] = [
 /** Booleans, absent values, counts, shares and JSON, in the words of a table. */
 const CELL = /^(?:true|false|yes|no|null|undefined|never|-|\d+\/\d+|\d+%|\[object \w+\]|[[{]".*)$/
 
+function hasExample(command: string): boolean {
+  return EXAMPLES.some((line) => `${line} `.startsWith(`${command} `))
+}
+
 test('every command that takes --output has an example', () => {
   const commands = [...COMMANDS].flatMap(([name, { flags, subcommands = { '': {} } }]) => {
     return Object.entries(subcommands)
       .filter(([, verb]) => 'output' in { ...flags, ...verb.flags })
       .map(([verb]) => `${name} ${verb}`.trim())
   })
-  const hasExample = (command: string): boolean =>
-    EXAMPLES.some((line) => `${line} `.startsWith(`${command} `))
   expect(commands.filter((command) => !hasExample(command)).toSorted()).toEqual(WITHOUT_EXAMPLE)
 })
 
@@ -157,7 +159,7 @@ test('every command that takes --output has an example', () => {
 function listFields(data: unknown): readonly (readonly [string, unknown])[] {
   if (Array.isArray(data)) return data.flatMap(listFields)
   if (typeof data !== 'object' || data === null) return []
-  return Object.entries(data).flatMap((field) => [field, ...listFields(field[1])])
+  return [...Object.entries(data), ...Object.values(data).flatMap(listFields)]
 }
 
 function typeOf(value: unknown): string {

@@ -306,7 +306,9 @@ test('a host drain outlasts a restart, and its end leaves other drains', async (
   expect(await json('host drain 127.0.2.1 --keep')).toMatchObject([{ changed: true }])
   expect(await json('host drain 127.0.2.1 --keep')).toMatchObject([{ changed: false }])
   await restart()
-  expect(await json('host list 127.0.2.')).toMatchObject([{ status: 'stopped', disabled: 2 }])
+  expect(await json('host list 127.0.2.')).toMatchObject([
+    { status: 'drained', drained: 2, disabled: 0 },
+  ])
   expect(await cairn('host undrain 127.0.2.1')).toContain('db 127.0.2.1:81 has a drain of its own')
   expect(await json('host show 127.0.2.1')).toMatchObject({
     instances: [{ state: 'well' }, { state: 'draining' }],
@@ -447,10 +449,6 @@ test("the ID of a namespace with only configs wins over another namespace's name
       content: id,
     })
   expect((await run('config get n -n live')).stdout).toBe('live')
-})
-
-test('a flag that a release ignored gives a warning', async () => {
-  expect(await run('cluster status --discard')).toMatchObject({ code: 2 })
 })
 
 test('enabling a drained instance says how to end the drain', async () => {

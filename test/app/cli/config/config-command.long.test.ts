@@ -151,9 +151,9 @@ test('an archive exported from one namespace can be imported into another', asyn
   await cairn(`set two ${text}`, { group: 'G' })
   expect(await rows(`export ${zip} *o*`)).toEqual([{ file: zip, configs: 2 }])
   expect(await cairn(`export ${zip} *o*`)).toBe(`${zip}: 2 configs\n`)
-  expect(await cairn(`import ${zip}`, { namespace: 'dev', output: 'yaml' })).toBe(
-    '- imported: 2\n  skipped: 0\n',
-  )
+  expect(JSON.parse(await cairn(`import ${zip}`, { namespace: 'dev', output: 'json' }))).toEqual([
+    { imported: 2, skipped: 0 },
+  ])
   await expect(cairn(`import ${zip}`, { namespace: 'dev' })).rejects.toThrow(/exists.*--policy/)
   expect(await cairn('get two', { namespace: 'dev', group: 'G' })).toBe('x')
   await expect(cairn(`import ${zip}`, { namespace: 'typo' })).rejects.toThrow(/does not exist/)

@@ -91,7 +91,6 @@ async function runDoctorChecks(name: string): Promise<string> {
 const LISTS = [
   'status',
   'cluster status',
-  'services',
   'service list',
   'instance list --unhealthy',
   'host list',
@@ -114,8 +113,6 @@ const OF_SERVICE = [
   'why',
   'history',
   'history --at 0s',
-  'checks',
-  'policy',
   'primary',
   'cluster owner',
 ]

@@ -16,7 +16,7 @@ import { readNamedFile } from '../../server/shared-settings.ts'
 import { editSettings } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../../settings/files.ts'
 import { listUnknownKeys } from '../../settings/list.ts'
-import { currentKeyOf } from '../../settings/old-keys.ts'
+import { currentKeyOf, listOldKeys } from '../../settings/old-keys.ts'
 import { resolveSettings, type SettingsResult } from '../../settings/read.ts'
 import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
 import { unpackBundle, type BundledZone, type SharedBundle } from '../../settings/shared-bundle.ts'
@@ -100,18 +100,33 @@ function exportSharedSettings({ settings, rows }: LocalSettings): readonly Backu
 
 function readScheduledSettings(packed: string): SavedSettings {
   const bundle = unpackBundle(packed)
+  const { values, contents, unshared = {} } = bundle
+  const keys = Object.keys({ ...values, ...contents, ...unshared })
+  // Unpacking has renamed the other old keys, so these are the ones without effect.
+  const retired = listOldKeys().filter(({ key }) => keys.includes(key))
+  const retiredKeys = retired.map(({ key }) => key)
+  const currentKeys = keys.filter((key) => !retiredKeys.includes(key))
+  const unknownKeys = listUnknownKeys(currentKeys, readHostFacts())
   const broken = bundle.zones.filter(({ isBroken }) => isBroken === true)
   const warnings = [
     ...bundle.omitted.map((subject) => `the backup lacks ${subject}`),
     ...broken.map(({ zone }) => `the zone ${zone} had errors; see cairn server --check-config`),
+    ...retired.map(({ warning }) => `in the backup, ${warning}`),
   ]
-  const { values, contents, unshared } = bundle
-  const keys = Object.keys({ ...values, ...contents, ...unshared })
-  const unknownKeys = listUnknownKeys(keys, readHostFacts())
-  const known = (texts: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-    Object.fromEntries(Object.entries(texts).filter(([key]) => !unknownKeys.includes(key)))
-  const restorable = { ...bundle, values: known(values), contents: known(contents) }
+  const restorable = {
+    ...bundle,
+    values: withoutKeys(values, [...retiredKeys, ...unknownKeys]),
+    contents: withoutKeys(contents, unknownKeys),
+    unshared: withoutKeys(unshared, retiredKeys),
+  }
   return { bundle: restorable, warnings, unknownKeys }
+}
+
+function withoutKeys(
+  texts: Readonly<Record<string, string>>,
+  keys: readonly string[],
+): Readonly<Record<string, string>> {
+  return Object.fromEntries(Object.entries(texts).filter(([key]) => !keys.includes(key)))
 }
 
 /** Returns the shared settings and zones in a backup's files. Throws if there are none. */

@@ -179,8 +179,8 @@ test.each([
     rmSync(join(dir, 'data'), { recursive: true })
     expect(parse('server').kind).toBe('fail')
     expect(parse('restore', next)).toMatchObject({ lostFiles: [expect.any(String)] })
-    for (const verb of ['join', 'sync'])
-      expect(parse('cluster', verb, 'a')).toMatchObject({ mistakes: [] })
+    for (const line of ['join 10.0.0.1 --token t', 'sync a'])
+      expect(parse('cluster', ...line.split(' '))).toMatchObject({ mistakes: [] })
     await restore(next)
     expect(parse('server').kind).toBe('serve')
   }
@@ -282,6 +282,15 @@ test('the old keys of a backup give their values to the current keys', async () 
   for (const host of [fromFiles, fromSchedule]) {
     expect(host.load()).toMatchObject({ settings: expected, warnings: [] })
   }
+})
+
+test.each([
+  ['files', () => backupOf({ 'cairn.toml': 'dns.journal_max = 5' })],
+  ['schedule', () => scheduledBackupOf({ unshared: { 'dns.journal_max': '5' } })],
+])('a restore from %s only warns of an old key without effect', async (_, make) => {
+  const output = await bareHost().restore(await make())
+  expect(output).toMatch(/warning: in the backup, .*dns\.journal_max: has no effect/)
+  expect(output).not.toContain('dns.journal_max = 5')
 })
 
 test('an invalid value under an old key stops the restore, like one under the current key', async () => {

@@ -27,7 +27,7 @@ test('the status shows the commit of each member that reports one', async () => 
     /SERVER +COMMIT .*\n.* 1\.2\.3 +1a2b3c4d .*\n.* 1\.2\.3 +- /,
   )
   expect(JSON.parse(await status('json'))).toMatchObject(
-    ['1a2b3c4d', '', ''].map((commit) => ({ version: '1.2.3', commit })),
+    ['1a2b3c4d', null, null].map((commit) => ({ version: '1.2.3', commit })),
   )
   expect(await fixture.json('GET /cairn/v1/cluster')).toMatchObject({
     members: [{ commit: '1a2b3c4d' }, { commit: null }, { commit: null }],

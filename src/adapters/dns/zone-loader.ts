@@ -87,7 +87,10 @@ export function readZoneText(path: string, bytesMax: number = FILE_BYTES_MAX): s
   // A pipe would block, and a device never ends.
   if (!stats.isFile()) throw new CairnError('invalid_argument', `${path} is not a file`)
   if (stats.size > bytesMax) throw new CairnError('too_large', `${path} is too large`)
-  return decodeZoneText(readFileSync(path))
+  const text = decodeZoneText(readFileSync(path))
+  // In UTF-16 without a byte order mark, one of the first two bytes is zero.
+  if (!text.slice(0, 2).includes('\0')) return text
+  throw new CairnError('invalid_argument', `${path} is not text; save the file as UTF-8`)
 }
 
 /**

@@ -92,7 +92,13 @@ export function jsonToYaml(json: string): string {
 function toYamlLines(data: unknown): readonly string[] {
   const fields = isObject(data) && !Array.isArray(data) ? Object.entries(data) : []
   if (fields.length === 0) return [JSON.stringify(data)]
-  return fields.map(([name, value]) => `${name}: ${JSON.stringify(value)}`)
+  return fields.map(([name, value]) => `${toYamlKey(name)}: ${JSON.stringify(value)}`)
+}
+
+/** YAML 1.1, which PyYAML and Ansible read, takes a bare key such as `off` for a Boolean. */
+function toYamlKey(name: string): string {
+  const isPlain = /^[a-z]\w*$/i.test(name) && !/^(?:y|n|yes|no|on|off|true|false|null)$/i.test(name)
+  return isPlain ? name : JSON.stringify(name)
 }
 
 /** Formats one object. As a table, it has a line for each value or list item that is not empty. */

@@ -99,6 +99,9 @@ export function readCommand(context: CliContext): Command {
   const table = listSettings(context.host)
   const parsed = parseCommandLine(context.argv, table)
   if (parsed.switches.has('help')) return helpCommand(parsed.topics, table)
+  const [stray] = parsed.topics.length === 0 ? parsed.options.keys() : []
+  if (parsed.switches.has('version') && stray !== undefined)
+    return usageError([`--${stray} does not apply to version`])
   if (parsed.switches.has('version')) return { kind: 'print', text: versionLine(context.build) }
   if (parsed.errors.length > 0) return usageError(parsed.errors, parsed.command)
   const { command, args, options } = parsed

@@ -262,3 +262,7 @@ test('a stream of JSON lines becomes one YAML list', () => {
     { at: 3 },
   ])
 })
+
+test('a key that YAML 1.1 would take for a Boolean is quoted', () => {
+  expect(jsonToYaml('{\n"well": 1, "off": 0}')).toBe('well: 1\n"off": 0\n')
+})

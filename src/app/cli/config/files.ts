@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { CairnError, systemErrorCode, invalid, type ErrorCode } from '../../../kernel/errors.ts'
 
@@ -22,12 +23,11 @@ export function readBytes(file: string): Uint8Array<ArrayBuffer> {
 /** Reads a file as UTF-8. Throws on invalid bytes, which would otherwise be replaced silently. */
 export function readUtf8File(file: string): string {
   const bytes = readBytes(file)
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-  } catch {
-    const advice = 'convert it first, for example with `iconv -f GBK -t UTF-8`'
-    throw invalid(`${file}: not valid UTF-8: ${advice}`)
-  }
+  if (isUtf8(bytes) && !bytes.includes(0)) return Buffer.from(bytes.buffer).toString()
+  // The ASCII characters of UTF-16 have a zero byte.
+  const encoding = bytes.includes(0) ? 'UTF-16' : 'GBK'
+  const advice = `convert it first, for example with \`iconv -f ${encoding} -t UTF-8\``
+  throw invalid(`${file}: not valid UTF-8: ${advice}`)
 }
 
 export function writeBytes(file: string, bytes: Uint8Array): void {

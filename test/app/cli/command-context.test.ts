@@ -51,7 +51,7 @@ test('a settings error does not keep doctor from checking the local server', asy
 })
 
 test('a settings error aborts a command that needs the settings', () => {
-  const { context, notes } = createSetup('cluster join x', ELSEWHERE)
+  const { context, notes } = createSetup('cluster init', ELSEWHERE)
   expect(() => context.local).toThrow(`${ERROR}\n`)
   expect(notes).toEqual([])
 })

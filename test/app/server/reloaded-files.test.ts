@@ -168,7 +168,7 @@ describe('--check-config', () => {
   test.each([
     [HTTPS, { key: '' }, /^cairn\.toml:3:\d+ http\.tls_key \S+ is empty$/],
     [HTTPS, { key: OF_B.key }, /http\.tls_cert .* the key does not match/],
-    [CLUSTER, { ca: 'text' }, /^cairn\.toml:4:\d+ cluster\.ca \S+ has no PEM certificate$/],
+    [CLUSTER, { ca: 'text' }, /^cairn\.toml:4:\d+ cluster\.ca \S+ has no PEM certificate;/],
     [CLUSTER, OF_B, /was issued to b/],
     [CLUSTER, { secret: 'caf\uFFFD' }, /cluster\.etcd_password_file: .* not UTF-8/],
     [ADMIN, { admin: 'ops\n' }, /access\.first_admin_file: expected one line/],

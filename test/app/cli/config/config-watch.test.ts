@@ -261,7 +261,7 @@ test('a file that cannot be written at the start ends the command', async () => 
 
 test.each([
   ['watch', { run: 'true' }, '--run needs --to FILE'],
-  ['get', { to: 'f' }, 'apply only to config watch'],
+  ['get', { to: 'f' }, '--to does not apply to config get'],
   ['watch', { to: 'f', run: 'true', timeout: 'soon' }, '--timeout must be a duration'],
 ])('config %s %j is a usage error', (verb, flags, message) => {
   expect(parseConfigCommand([verb, 'app'], new Map(Object.entries(flags)))).toContain(message)

@@ -127,7 +127,7 @@ test('hosts are required and must be unique', () => {
   expect(parseDeployCommand([], new Map())).toBe('usage: cairn deploy admin@10.0.0.1')
   expect(parseDeployCommand(['a', 'b', 'a'], new Map())).toBe('a is listed twice')
   const flags = new Map([['output', 'xml']])
-  expect(parseDeployCommand(['a'], flags)).toBe('--output must be one of table, json')
+  expect(parseDeployCommand(['a'], flags)).toBe('--output must be one of table, json, yaml')
   expect(parseDeployCommand(['a'], new Map([['rollback', 'true']]))).toMatchObject({
     isRollback: true,
   })

@@ -1,3 +1,5 @@
+import type { GuardJson } from './risks.ts'
+
 export interface Me {
   /** The user's name, or null if not signed in. */
   readonly name: string | null
@@ -187,7 +189,7 @@ export interface BackupsResponse {
   }[]
 }
 
-export interface NamespaceAliasResponse {
+export interface NamespaceAliasResponse extends GuardJson {
   readonly namespace: string
   /** Empty if the namespace has no stored alias. */
   readonly alias: string

@@ -1,3 +1,5 @@
+import type { GuardJson, TriedInstanceJson } from './risks.ts'
+
 /** One difference between a service and its definition. */
 export interface DifferenceJson {
   readonly action: 'add' | 'change' | 'remove'
@@ -9,7 +11,8 @@ export interface DifferenceJson {
   readonly passwordChanged?: true | undefined
 }
 
-export interface ApplyResponse {
+/** The plan for one service. */
+export interface ServicePlanJson {
   readonly namespace: string
   readonly service: string
   readonly dns: string
@@ -21,37 +24,67 @@ export interface ApplyResponse {
   readonly movedNames?: readonly string[] | undefined
   /** The addresses that stay unhealthy, because the change turns off the check that they fail. */
   readonly leftUnhealthy?: readonly string[] | undefined
+  /** The instances that were applied without an owner, and that the definition omits. */
+  readonly unlisted?: readonly string[] | undefined
 }
 
-/** An instance that a change gives traffic to, or that is new or gets a new check. */
-export interface TriedInstanceJson {
-  readonly address: string
-  readonly cluster: string
-  /** `unchecked` means that no check runs or may run on it, and `untried` that it has no result. */
-  readonly outcome: 'passed' | 'failed' | 'unchecked' | 'untried'
-  /** The error code of the latest trial, or ''. */
-  readonly error: string
-  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
-  readonly waitedMs?: number | undefined
-  readonly healthy: boolean
-  /** True if a rollout has added the instance with weight 0. */
-  readonly isStaged: boolean
-  /** True if the instance's health still follows another check than that of the definition. */
-  readonly hasUnsavedCheck: boolean
-  /** True if the instance holds up the switch. */
-  readonly isAwaited: boolean
-  /** The DNS names that depend on the instance. Empty if it gets no traffic. */
-  readonly names: readonly string[]
+export interface ApplyResponse extends ServicePlanJson, GuardJson {}
+
+/** One service in the body of PUT `definitions`. */
+export interface ReleasedServiceJson {
+  readonly namespaceId?: string | undefined
+  readonly serviceName: string
+  /** The service's table in a service file. Absent if the owner no longer lists the service. */
+  readonly definition?: Readonly<Record<string, unknown>> | undefined
+  /**
+   * Whether to remove what the definition omits. If absent, a definition that has `instances` and
+   * does not route by role is taken to be complete.
+   */
+  readonly prune?: boolean | undefined
 }
 
-export interface TrialResponse {
-  /** `needs_check` means that the instances can become healthy only after `step=check`. */
-  readonly state: 'ready' | 'needs_check' | 'waiting'
-  readonly instances: readonly TriedInstanceJson[]
-  /** The selectors and shares that would gain traffic, and have no instance that has passed. */
-  readonly emptyGroups: readonly { readonly name: string; readonly selector: string }[]
-  /** The value of the parameter `memory` for the next request of the same rollout. */
-  readonly memory: string
+export interface ReleaseBody {
+  readonly services: readonly ReleasedServiceJson[]
+  /** The accepted names, for a list that is too long for the query. */
+  readonly accept?: readonly string[] | undefined
+}
+
+export interface ReleaseResponse extends GuardJson {
+  readonly changed: boolean
+  /** In the order of the request. */
+  readonly services: readonly ServicePlanJson[]
+}
+
+/** The error response to a change. Which fields it has depends on the `reason`. */
+export interface ChangeErrorJson extends GuardJson {
+  readonly code: string
+  readonly message: string
+  readonly reason?: string | undefined
+  /** The plans of a release that has changed nothing, in the order of the request. */
+  readonly services?: readonly ServicePlanJson[] | undefined
+  /** The services that a release has changed before it failed. */
+  readonly applied?: readonly ServicePlanJson[] | undefined
+  /** The errors that concern one service, each with the position of that service in the request. */
+  readonly errors?: readonly { readonly position: number; readonly message: string }[] | undefined
+}
+
+/** What a waiting release is waiting for. */
+export interface ReleaseProgressJson {
+  readonly leftMs: number
+  /** The number of instances that would get traffic, and how many of them hold up the switch. */
+  readonly needed: number
+  readonly awaited: number
+  /** The first of those instances. */
+  readonly instance?: TriedInstanceJson | undefined
+  /** The first selector that has no instance yet. */
+  readonly emptyGroup?: { readonly name: string; readonly selector: string } | undefined
+}
+
+/** One line of a response to `progress=true`. The last line has `result` or `error`. */
+export interface ReleaseEventJson {
+  readonly progress?: ReleaseProgressJson | undefined
+  readonly result?: ReleaseResponse | undefined
+  readonly error?: ChangeErrorJson | undefined
 }
 
 export interface DefinitionResponse {

@@ -6,8 +6,45 @@ export interface Risk extends Omit<CoreRisk, 'lastAskedAt'> {
 }
 
 export interface RiskReport extends Omit<CoreReport, 'risks'> {
-  /** The first 1,000 risks of names that the caller may read. */
+  /** The first 1,000 risks of names that the caller may read. Those that refuse come first. */
   readonly risks: readonly Risk[]
+}
+
+/** An instance that a change gives traffic to, or that is new or gets a new check. */
+export interface TriedInstanceJson {
+  readonly address: string
+  readonly cluster: string
+  /**
+   * `passing` means that it has fewer successes in a row than the check's `rise`, `unchecked` that no
+   * check runs or may run on it, and `untried` that it has no result.
+   */
+  readonly outcome: 'passed' | 'passing' | 'failed' | 'unchecked' | 'untried'
+  /** The error code of the latest trial, or ''. */
+  readonly error: string
+  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+  readonly waitedMs?: number | undefined
+  /** True if the instance is healthy, or the switch makes it so. */
+  readonly healthy: boolean
+  /** True if the instance's health still follows another check than the new one. */
+  readonly hasUnsavedCheck: boolean
+  /** True if the instance holds up the switch. */
+  readonly isAwaited: boolean
+  /** The DNS names that depend on the instance. Empty if it gets no traffic. */
+  readonly names: readonly string[]
+}
+
+/** The trials of one service. */
+export interface ServiceTrialsJson {
+  readonly dns: string
+  readonly instances: readonly TriedInstanceJson[]
+  /** The selectors and shares that would gain traffic, and have no instance that has passed. */
+  readonly emptyGroups: readonly { readonly name: string; readonly selector: string }[]
+}
+
+/** What the guard adds to the response to a change. A busy server may omit it after an undrain. */
+export interface GuardJson extends Partial<RiskReport> {
+  /** The services whose instances were tried, as far as the caller may read them. */
+  readonly trials?: readonly ServiceTrialsJson[] | undefined
 }
 
 /** One service in the parameter `definitions`. */
@@ -18,26 +55,7 @@ export interface DefinitionChangeJson {
   readonly definition?: string | undefined
 }
 
-/** What `cairn apply --safe --wait` has to do for one service in `definitions`. */
-export interface RolloutJson {
-  /** The position of the service in `definitions`. */
-  readonly position: number
-  /** True if an instance that serves would leave a name's answers, or a share would get less. */
-  readonly movesTraffic: boolean
-  /** True if the change has to wait for POST `service/definition/check/test`. */
-  readonly needsTrial: boolean
-  /**
-   * Why the change cannot be staged: the service routes by role, its routing changes together with
-   * too many instances, or it is new and takes over an extra name.
-   */
-  readonly obstacle?: 'roles' | 'size' | 'name' | undefined
-}
-
 export interface DefinitionsImpactResponse extends RiskReport {
-  /** The positions in `definitions` of the services whose new instances can be added first. */
+  /** Always empty. The units of 0.11.0 read it while their hosts wait for the upgrade. */
   readonly preparable: readonly number[]
-  /** The number of those services' instances that have neither passed nor failed their check. */
-  readonly undecidedInstances: number
-  /** Present with `wait=true`. Has an entry for each service that stays. */
-  readonly rollouts?: readonly RolloutJson[] | undefined
 }

@@ -67,7 +67,10 @@ export interface ApiResponses {
   'POST /service/check/test': services.CheckTestResponse
   'GET /service/checks': services.ServiceChecksResponse
   'DELETE /service/check': services.CheckUpdateResponse
-  'POST /service/definition/check/test': definitions.TrialResponse
+  'PUT /definitions': definitions.ReleaseResponse
+  'PUT /service/policy': services.PolicyResponse
+  'DELETE /service': services.ServiceDeletionResponse
+  'DELETE /instance': services.InstanceDeletionResponse
   'PUT /service/definition': definitions.ApplyResponse
   'GET /service/definition': definitions.DefinitionResponse
   'DELETE /service/definition': definitions.ApplyResponse
@@ -135,6 +138,7 @@ export interface ApiResponses {
 
 /** The body of each route that reads JSON instead of a form. */
 export interface ApiBodies {
+  'PUT /definitions': definitions.ReleaseBody
   'PUT /service/weights': services.SaveWeightsBody
   'PUT /service/metadata': services.SaveMetadataBody
   'PUT /webhooks': webhooks.SaveWebhookBody

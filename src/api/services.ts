@@ -2,7 +2,7 @@ import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { NameStatus, SiteFault } from '../core/routing/status-reasons.ts'
-import type { RiskReport } from './risks.ts'
+import type { GuardJson, RiskReport } from './risks.ts'
 import type { BlindSpotsJson, ObservationJson } from './callers.ts'
 
 export interface ServiceListResponse {
@@ -49,7 +49,7 @@ export interface CanaryPartJson {
   readonly selector: string
   readonly percent: number
 }
-export interface CanaryResponse {
+export interface CanaryResponse extends GuardJson {
   readonly changed: boolean
   /** The new value of `dns.split`, or '' if the split was removed. */
   readonly split: string
@@ -281,6 +281,22 @@ export interface SiteRiskJson extends SiteFault {
   readonly name: string
 }
 
+export interface PolicyResponse extends GuardJson {
+  readonly changed: boolean
+  /** Present if the request has sent a check. */
+  readonly checkUpdate?: CheckUpdateResponse | undefined
+}
+
+export interface InstanceDeletionResponse extends GuardJson {
+  /** The cluster from which the address was deleted. */
+  readonly cluster: string
+}
+
+export interface ServiceDeletionResponse extends GuardJson {
+  /** The instances that were deleted with the service. */
+  readonly instances: readonly Pick<InstanceJson, 'ip' | 'port' | 'cluster'>[]
+}
+
 export interface ThresholdResponse {
   readonly protectThreshold: number
 }
@@ -290,12 +306,16 @@ export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' |
   readonly namespace: string
   readonly service: string
 }
-export interface RegisterResponse extends InstanceIdentityJson {
+export interface RegisterResponse extends InstanceIdentityJson, GuardJson {
   readonly outcome: 'registered' | 'updated' | 'unchanged'
   readonly changed: boolean
+  /** Present if the request has sent a check. */
+  readonly checkUpdate?: CheckUpdateResponse | undefined
 }
-export interface DrainResponse extends InstanceIdentityJson {
+export interface DrainResponse extends InstanceIdentityJson, GuardJson {
   readonly drain: string
+  /** After `ifReplaced=true`, why nothing was drained. `expected` means that waiting may help. */
+  readonly replacement?: 'expected' | 'none' | undefined
   /** After `nacos=true`: whether the drain covers Nacos clients. False for an import. */
   readonly nacos?: boolean | undefined
   readonly changed?: boolean
@@ -308,7 +328,7 @@ export interface DrainResponse extends InstanceIdentityJson {
   /** The clusters whose drain a DELETE request has not ended, because it must name them. */
   readonly keptClusters?: readonly string[] | undefined
 }
-export interface OverrideResponse extends InstanceIdentityJson {
+export interface OverrideResponse extends InstanceIdentityJson, GuardJson {
   /** The override after a POST request, or the outcome of a DELETE request, such as `ended`. */
   readonly override: OverrideJson | string | null
   readonly changed?: boolean
@@ -351,7 +371,7 @@ export interface CheckSettingJson {
   readonly hasPassword: boolean
 }
 
-export interface CheckUpdateResponse extends CheckSettingJson {
+export interface CheckUpdateResponse extends CheckSettingJson, GuardJson {
   readonly namespace: string
   readonly service: string
   /** Null for the check of the whole service. */

@@ -50,7 +50,9 @@ import { RegistryCounts } from './registry/registry-counts.ts'
 import { BridgeStatuses } from './queries/bridge-statuses.ts'
 import { BridgeSubscribers } from './queries/bridge-subscribers.ts'
 import { CheckTrials } from './health/check-trials.ts'
-import { Rollouts } from './definitions/rollouts.ts'
+import { Guard } from './guard/guard.ts'
+import { Releases } from './releases/releases.ts'
+import { GuardedChanges } from './changes/guarded-changes.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createQueries, type Queries, type QuerySettings } from './queries/queries.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
@@ -74,6 +76,8 @@ export interface EngineSettings extends QuerySettings, AuthSettings {
   readonly loggedChangesMax?: number
   /** How long a primary that does not admit its health check keeps its role. Default: an hour. */
   readonly keepPrimaryMs?: Millis
+  /** The number of releases that may wait for their instances at once. Default: 100. */
+  readonly releasesMax?: number
 }
 
 /**
@@ -87,8 +91,8 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly stalls: StallDetector
   readonly naming: Naming
   readonly metadataEdits: MetadataEdits
-  readonly definitions: Definitions
-  readonly rollouts: Rollouts
+  readonly guardedChanges: GuardedChanges
+  readonly releases: Releases
   readonly overrides: InstanceOverrides
   readonly hostDrains: HostDrains
   readonly catalog: Catalog
@@ -148,6 +152,7 @@ export function createEngine(
   const durable = new StoreClient(ports)
   const audit = new Audit({ ...ports, durable })
   durable.addConsumer(audit)
+  const guard = new Guard({ durable, clock })
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })
   if (featureGate !== undefined) durable.addConsumer(featureGate)
@@ -329,6 +334,7 @@ export function createEngine(
       ...auth,
       registry,
       durable,
+      guard,
       stalls,
       naming,
       hostRules,
@@ -399,6 +405,9 @@ export function createEngine(
 
   const definitions = new Definitions({ registry, durable, audit, builder, collisions, primaries })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
+  const hostDrains = new HostDrains({ ...ruleDeps, hostRules, addressRules, cluster: distro })
+  const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials, gaps: probes.gaps }
+  const releases = new Releases(changeDeps, settings.releasesMax ?? 100)
   return {
     registry,
     durable,
@@ -414,10 +423,16 @@ export function createEngine(
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     bridgeSubscribers: new BridgeSubscribers({ bridges, queries: cluster?.queries }),
     overrides,
-    hostDrains: new HostDrains({ ...ruleDeps, hostRules, addressRules, cluster: distro }),
+    hostDrains,
     metadataEdits,
-    definitions,
-    rollouts: new Rollouts({ definitions, trials, gaps: probes.gaps, clock }),
+    releases,
+    guardedChanges: new GuardedChanges({
+      ...changeDeps,
+      releases,
+      definitions,
+      hostDrains,
+      namespaces,
+    }),
     catalog,
     configs,
     unencryptedConfigs: trackUnencryptedConfigs(configs),

@@ -152,14 +152,25 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'forward',
     'answer',
   ),
-  'src/core/risks/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
+  'src/core/risks/': {
+    imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/problems/list-names.ts'],
+  },
   'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },
   'src/core/definitions/': {
-    imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/nacos/', 'src/core/health/'],
+    imports: [
+      KERNEL,
+      REGISTRY,
+      ROUTING,
+      DNS,
+      'src/core/nacos/',
+      'src/core/health/',
+      'src/core/risks/',
+      'src/core/store/',
+    ],
   },
   // The console's type check includes these files, so they must not depend on Node.
   [API]: {
@@ -197,12 +208,12 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     imports: [...engine('auth', 'namespaces', 'push', 'health').imports, DRAINS, HOST_RULES],
   },
   'src/engine/drains/': engine('auth', 'naming'),
-  'src/engine/definitions/': engine('auth', 'health', 'naming'),
   'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
   'src/engine/roles/': engine('auth', 'health', 'cluster'),
   'src/engine/notify/': engine('auth', 'cluster'),
-  'src/engine/records/': engine('auth', 'cluster'),
+  'src/engine/guard/': engine('auth'),
+  'src/engine/records/': engine('auth', 'cluster', 'guard'),
   'src/engine/name-status/': { ...engine('push', 'health', 'cluster'), types: [API] },
   'src/engine/history/': {
     ...engine('auth', 'config', 'cluster', 'notify', 'name-status'),
@@ -210,6 +221,18 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   },
   'src/engine/callers/': engine('auth', 'push', 'cluster', 'records'),
   'src/engine/risks/': engine('auth', 'namespaces', 'records', 'callers'),
+  'src/engine/releases/': engine('auth', 'health', 'guard', 'risks'),
+  'src/engine/definitions/': engine('auth', 'naming', 'releases'),
+  'src/engine/changes/': engine(
+    'auth',
+    'namespaces',
+    'naming',
+    'drains',
+    'guard',
+    'risks',
+    'releases',
+    'definitions',
+  ),
   'src/engine/queries/': {
     ...engine(
       'auth',
@@ -225,6 +248,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'history',
       'records',
       'callers',
+      'guard',
       'risks',
     ),
     types: [API, 'src/engine/bridge/', 'src/engine/distro/', 'src/engine/roles/'],

@@ -124,7 +124,7 @@ export function endpoint<Input, W extends Action>(spec: HttpEndpoint<Input, W>):
   }
 }
 
-type Responses = ApiResponses & SignInResponses
+export type Responses = ApiResponses & SignInResponses
 
 /** The reply that `src/api` declares for a route. */
 export type RouteReply<Route extends keyof Responses> = JsonReply<Responses[Route]>

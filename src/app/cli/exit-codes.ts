@@ -20,7 +20,7 @@ import { omitDefaultGroup } from './terminal.ts'
 export const EXIT = {
   FAILED: 1,
   WRONG_USAGE: 2,
-  /** `--safe` has refused a change. */
+  /** The server has refused a change, and nothing was changed. */
   RISK: 3,
   NOT_FOUND: 4,
   INTERNAL: 70,
@@ -85,7 +85,7 @@ const EXIT_BY_ERRNO: Readonly<Record<string, number>> = {
  */
 export class InvalidSettingsError extends Error {}
 
-/** Thrown when `--safe` refuses a change. */
+/** Thrown when the server refuses a change because of its risks. */
 export class RiskError extends Error {}
 
 /** Returns the error message and exit code for a failed command other than the server. */

@@ -25,6 +25,8 @@ export interface RemoteRequest {
   readonly body?: string | Uint8Array | URLSearchParams | undefined
   readonly signal?: AbortSignal | null
   readonly redirect?: 'manual'
+  /** Gets each part of the response's body as it arrives. */
+  readonly onChunk?: (chunk: Buffer) => void
   /** True for a write that a `late` refusal can leave half done, and that would then conflict. */
   readonly isUnrepeatable?: boolean
   /**
@@ -44,9 +46,11 @@ export class RemoteResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
   readonly #message: IncomingMessage
+  readonly #onChunk: RemoteRequest['onChunk']
   #bytes: Promise<Uint8Array> | undefined
 
-  constructor(url: URL, message: IncomingMessage) {
+  constructor(url: URL, message: IncomingMessage, onChunk?: RemoteRequest['onChunk']) {
+    this.#onChunk = onChunk
     this.url = url
     this.status = message.statusCode ?? 0
     this.headers = message.headers
@@ -65,7 +69,11 @@ export class RemoteResponse {
 
   /** Returns the whole body. May be called repeatedly. */
   bytes(): Promise<Uint8Array> {
-    this.#bytes ??= Array.fromAsync(this.stream()).then((chunks) => Buffer.concat(chunks))
+    const pass = (chunk: Buffer): Buffer => {
+      this.#onChunk?.(chunk)
+      return chunk
+    }
+    this.#bytes ??= Array.fromAsync(this.stream(), pass).then((chunks) => Buffer.concat(chunks))
     return this.#bytes
   }
 
@@ -83,7 +91,7 @@ export async function sendHttp(url: URL, init: RemoteRequest): Promise<RemoteRes
   let target = url
   let request = init
   for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
-    const response = new RemoteResponse(target, await exchange(target, request))
+    const response = new RemoteResponse(target, await exchange(target, request), init.onChunk)
     const { status, headers } = response
     const isFollowed = REDIRECT_STATUSES.has(status) && init.redirect !== 'manual'
     if (!isFollowed || headers.location === undefined) return response

@@ -503,7 +503,13 @@ function engineSettings(settings: Settings): EngineSettings {
     keepPrimaryMs: settings.health.keepPrimaryMs,
   }
   const logins = { loginMs, consoleSession }
-  const bounds = { limits, eventStreamsMax, loggedChangesMax: settings.log.changesPerSecondMax }
+  const { releasesMax } = settings.naming
+  const bounds = {
+    limits,
+    eventStreamsMax,
+    releasesMax,
+    loggedChangesMax: settings.log.changesPerSecondMax,
+  }
   const records = {
     recordsMax: settings.dns.recordsMax,
     memory: { ...readHostFacts(), serverBytes: settings.server.memoryBytes },

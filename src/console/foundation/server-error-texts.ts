@@ -68,6 +68,10 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   limit: '已达到数量上限（$1）。',
   setting_limit: '已达到数量上限（$2 = $1）。',
   history_full: '配置历史已满，正在清理旧版本，请重试。',
+  at_risk: '此修改会影响正在使用的域名，未做任何更改。',
+  not_ready: '实例没有通过健康检查，未做任何更改。',
+  superseded: '其他人刚刚修改了此服务，未做任何更改。',
+  unlisted: '服务文件缺少此前应用的实例，未做任何更改。',
   internal: '服务器内部错误，详情见服务器日志。',
 } satisfies Record<Exclude<ErrorReason, UnwordedReason>, string>
 

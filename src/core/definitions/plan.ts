@@ -12,13 +12,14 @@ import {
   type OwnInstance,
 } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
-import { DEFAULT_ROUTING, routingOf, usesRoles } from '../registry/routing.ts'
+import { DEFAULT_ROUTING, NAME_PREFIX, routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
 import { type InstanceDefinition, type PolicyEntry, type ServiceDefinition } from './definition.ts'
 import { instanceOptions } from './export-definition.ts'
 import {
   digestOf,
   isCheckPolicyKey,
+  metadataPolicyKey,
   policyKeyOf,
   policyName,
   policyPassword,
@@ -43,8 +44,17 @@ export interface DefinitionRequest {
   /** Undefined if the owner no longer lists the service. */
   readonly definition: ServiceDefinition | undefined
   readonly owner: string | undefined
-  /** Whether to remove the owner's instances and policy that the definition omits. */
-  readonly isPrune: boolean
+  /**
+   * Whether to remove what the definition omits. With an owner, that is the owner's instances and
+   * policy. Without one, it is the instances that were applied without one.
+   *
+   * Undefined means that the definition claims to be complete. An owner's leftovers then go, and
+   * those without an owner are reported as `Plan.unlisted`. A service that routes by role is never
+   * taken to be complete, because its servers come and go by their own steps.
+   */
+  readonly isPrune: boolean | undefined
+  /** True to keep the extra names that the definition omits, until another service has them. */
+  readonly keepsNames?: boolean
   /** Whether to take over conflicting instances and policy from other owners. */
   readonly isForce: boolean
   /** True if the instances' own unit sends the request, so that a removal decides no contest. */
@@ -53,19 +63,12 @@ export interface DefinitionRequest {
   readonly isWriteOnly?: boolean
   /** True if the caller may not write the service, so that no password is compared. */
   readonly isReadOnly?: boolean
-  /** The step of a rollout. See `staging.ts`. */
-  readonly step?: 'prepare' | 'check' | 'switch' | undefined
   /** The limits of the service's metadata, which includes the keys that the definition omits. */
   readonly limits: MetadataLimits
-  /**
-   * Set if the request is one part of a larger one. Only these instances may then be pruned, and no
-   * policy is pruned.
-   */
-  readonly prunable?: readonly InstanceKey[]
 }
 
 /** One difference between a service and its definition. `from` and `to` never hold a password. */
-interface Difference {
+export interface Difference {
   readonly action: 'add' | 'change' | 'remove'
   readonly kind: 'instance' | 'policy' | 'owner'
   readonly name: string
@@ -77,19 +80,14 @@ interface Difference {
 /** The fields that a definition sets on an instance. */
 type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
 
-interface InstancePut {
-  readonly declared: InstanceDefinition
+export interface InstancePut {
   readonly before: Instance | undefined
   readonly to: InstanceFields
   /** For a new instance, the drained or disabled one at the same address in another cluster. */
   readonly previous: Instance | undefined
 }
 
-/**
- * The writes that bring a service to its definition, in the order of these properties. Policy is
- * set before instances are added and removed after instances are removed, so that no prefix of the
- * writes lets DNS return an instance without its route and check.
- */
+/** The changes that bring a service to its definition. `switch-order.ts` puts them in order. */
 export interface Plan {
   /** The settings with the definition's policy added. Undefined if that changes nothing. */
   readonly settingsWithPolicy: ServiceSettings | undefined
@@ -98,6 +96,8 @@ export interface Plan {
   /** Those settings without the pruned policy. Undefined if pruning changes nothing. */
   readonly settingsAfterPruning: ServiceSettings | undefined
   readonly differences: readonly Difference[]
+  /** The instances that were applied without an owner, and that a complete definition omits. */
+  readonly unlisted: readonly string[]
   /** Describes each object that was left alone although it differs from the definition. */
   readonly notes: readonly string[]
 }
@@ -107,8 +107,6 @@ export function planDefinition(
   service: RegistryService | undefined,
   request: DefinitionRequest,
 ): Plan {
-  // The instances of a part come from the whole plan, and already have their spellings.
-  if (request.prunable !== undefined) return new Planner(service, request).plan()
   const definition = request.definition && withRegisteredSpellings(request.definition, service)
   return new Planner(service, { ...request, definition }).plan()
 }
@@ -174,17 +172,21 @@ class Planner {
   }
 
   plan(): Plan {
-    const { definition, owner, limits, prunable } = this.#request
+    const { definition, owner, limits } = this.#request
     const before = this.#service?.settings ?? DEFAULT_SETTINGS
     const declared = this.#declare(before)
     const puts = (definition?.instances ?? []).flatMap((instance) => this.#put(instance))
     if (this.#conflicts.length > 0) throw conflictError(this.#conflicts)
-    const removals = this.#pruneInstances()
-    const pruned = prunable ? declared : this.#prunePolicy(declared, removals.length)
+    const isComplete =
+      this.#request.isPrune === undefined && !usesRoles(before) && !usesRoles(declared)
+    const isPrune = this.#request.isPrune ?? (isComplete && owner !== undefined)
+    const leftovers = this.#findLeftovers()
+    const removals = this.#pruneInstances(leftovers, isPrune)
+    const pruned = this.#prunePolicy(declared, removals.length, isPrune)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (definition !== undefined) {
       this.#notes.push(
-        ...this.#unownedNotes(definition),
+        ...this.#unownedNotes(definition, new Set(removals)),
         ...checkNotes(pruned),
         ...this.#selectorNotes(pruned, puts, removals),
       )
@@ -199,6 +201,7 @@ class Planner {
       removals,
       settingsAfterPruning: pruned === declared ? undefined : pruned,
       differences: this.#differences,
+      unlisted: isComplete && !isPrune ? leftovers.map(nameOf) : [],
       notes: this.#notes,
     }
   }
@@ -212,9 +215,7 @@ class Planner {
     const gone = new Set([...removals, ...puts.map(({ before }) => before?.key)])
     const staying = this.#service?.instances.list.filter(({ key }) => !gone.has(key)) ?? []
     const instances = [...staying, ...puts.map(({ to }) => to)]
-    // One part of a larger request lacks the other parts' instances.
-    if (this.#request.prunable === undefined)
-      rejectNewNegation(this.#service?.settings ?? DEFAULT_SETTINGS, settings, instances)
+    rejectNewNegation(this.#service?.settings ?? DEFAULT_SETTINGS, settings, instances)
     // The notes would reveal selectors and metadata that the caller may not read.
     if (this.#request.isWriteOnly === true) return []
     return findSelectorWarnings(settings, instances).map(({ message }) => message)
@@ -303,38 +304,44 @@ class Planner {
     const action = before === undefined ? 'add' : 'change'
     const from = before && describe(withoutDrains(before))
     this.#differences.push({ action, kind: 'instance', name, from, to: describe(to) })
-    return [{ declared: instance, before, to, previous }]
+    return [{ before, to, previous }]
   }
 
-  #pruneInstances(): readonly InstanceKey[] {
-    const { definition, owner, isPrune, prunable } = this.#request
-    const instances = this.#service?.instances
-    if (owner === undefined || instances === undefined) return []
-    const candidates = prunable?.flatMap((key) => instances.get(key) ?? []) ?? instances.list
+  /** Returns the instances that earlier requests of the same owner, or of none, have left. */
+  #findLeftovers(): readonly Instance[] {
+    const { definition, owner } = this.#request
     const listed = new Set(definition?.instances.map(keyOf))
-    const unlisted = candidates.filter((instance) => {
+    return (this.#service?.instances.list ?? []).filter((instance) => {
       if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
-      return instance.metadata.get(OWNER_KEY) === owner && !listed.has(instance.key)
+      if (instance.metadata.get(OWNER_KEY) !== owner || listed.has(instance.key)) return false
+      return owner !== undefined || instance.isApplied === true
     })
-    for (const instance of unlisted) {
+  }
+
+  #pruneInstances(leftovers: readonly Instance[], isPrune: boolean): readonly InstanceKey[] {
+    for (const instance of leftovers) {
       const name = nameOf(instance)
-      const from = describe(instance)
+      const from = describe(withoutDrains(instance))
       if (isPrune) this.#differences.push({ action: 'remove', kind: 'instance', name, from })
-      else this.#noteUnlisted(name)
+      else if (this.#request.owner !== undefined) this.#noteUnlisted(name)
     }
-    return isPrune ? unlisted.map(({ key }) => key) : []
+    return isPrune ? leftovers.map(({ key }) => key) : []
   }
 
   /** Names the instances that the definition omits, and that no `--prune` would remove. */
-  #unownedNotes(definition: ServiceDefinition): readonly string[] {
-    const { isWriteOnly, isByOwnUnit, prunable } = this.#request
-    if (this.#service === undefined || isWriteOnly || isByOwnUnit || prunable) return []
+  #unownedNotes(
+    definition: ServiceDefinition,
+    removed: ReadonlySet<InstanceKey>,
+  ): readonly string[] {
+    const { isWriteOnly, isByOwnUnit } = this.#request
+    if (this.#service === undefined || isWriteOnly || isByOwnUnit) return []
     const { ref, instances } = this.#service
     const listed = new Set(definition.instances.map(keyOf))
     const unlisted = instances.list.filter(({ key, kind, copiedFrom, metadata }) => {
       // An owner's file is not expected to list the instances of other owners.
       if (metadata.has(OWNER_KEY) && this.#request.owner !== undefined) return false
-      return kind === 'persistent' && copiedFrom === undefined && !listed.has(key)
+      if (listed.has(key) || removed.has(key)) return false
+      return kind === 'persistent' && copiedFrom === undefined
     })
     const notes = unlisted.slice(0, UNLISTED_NAMED).map((instance) => {
       const { ip, port, cluster } = instance
@@ -352,12 +359,14 @@ class Planner {
     this.#notes.push(`${name} is no longer listed; --prune removes it`)
   }
 
-  #prunePolicy(declared: ServiceSettings, removalCount: number): ServiceSettings {
-    const { definition, owner, isPrune } = this.#request
+  #prunePolicy(declared: ServiceSettings, removalCount: number, isPrune: boolean): ServiceSettings {
+    const { definition, owner, keepsNames } = this.#request
     const own = owner === undefined ? undefined : this.#claims.get(owner)
     if (owner === undefined || own === undefined) return declared
     const listed = new Set(definition?.policy.map(policyKeyOf))
-    const unlisted = [...own.keys()].filter((key) => !listed.has(key))
+    const isSpared = (key: string): boolean =>
+      keepsNames === true && key.startsWith(metadataPolicyKey(NAME_PREFIX))
+    const unlisted = [...own.keys()].filter((key) => !listed.has(key) && !isSpared(key))
     const others = [...this.#claims].filter(([name]) => name !== owner && name !== DEPARTED)
     let keys = unlisted.filter((key) => !others.some(([, claims]) => claims.has(key)))
     // The owner keeps its claim on these keys, so that a later run can prune them.
@@ -454,7 +463,10 @@ function describe(instance: InstanceFields): unknown {
 }
 
 /** Ignores the order of metadata keys, which a TOML table does not have. */
-function hasFields(instance: OwnInstance, { weight, enabled, metadata }: InstanceFields): boolean {
+export function hasFields(
+  instance: OwnInstance,
+  { weight, enabled, metadata }: InstanceFields,
+): boolean {
   if (instance.weight !== weight || instance.enabled !== enabled) return false
   if (instance.metadata.size !== metadata.size) return false
   return metadata.entries().every(([key, value]) => instance.metadata.get(key) === value)

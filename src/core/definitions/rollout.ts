@@ -1,37 +1,39 @@
 /**
- * The rule of `cairn apply --safe --wait`, which promises:
+ * The rule of a release, which promises:
  *
  *   If the command succeeds, every instance that has gained traffic passed the check in the files
- *   while the command ran. If it fails before the switch, all answers are as they were.
+ *   while the command ran. If it fails or is interrupted before the switch, nothing has changed.
  *
  * An instance's stored health cannot keep that promise, because it may be minutes old. So the
- * command has the instances *tried* once per second: the check in the files runs on them at once,
- * outside the schedule. Only the latest trial of an instance counts.
+ * release has the instances *tried* once per second: the check in the files runs on them at once,
+ * outside the schedule, and new addresses are not stored for that. `trial.ts` says when an instance
+ * has passed.
  *
- * A change *moves traffic* if it takes a healthy instance out of a name's answers, or lowers a
- * share of a split. While a name fails open, the same goes for the unhealthy instances that it
- * returns. Such a change is made as soon as all of these hold for the name:
+ * A change *moves traffic* if it takes a healthy instance out of a name's answers, or takes from a
+ * share of a split. In the strict mode, the same goes for the unhealthy instances that a name
+ * returns by failing open. Such a change is made as soon as all of these hold for the name:
  *
- * 1. Every new instance that would get traffic has passed, and is healthy. An instance that an
- *    earlier run has staged is still new.
+ * 1. Every new instance that would get traffic has passed. An instance that 0.11.0 has left staged
+ *    is still new.
  * 2. Every other instance that would gain traffic has passed, or is unhealthy and so gets none. One
  *    dead instance must not block the way back to the old colour. But if none of them is healthy
- *    when the command begins, the colour is taken to be starting, and they count as in rule 1.
- *    That only gives the colour time, and ends with the command's last round. Refusing it then
- *    would guard nothing, because a repeated command would find one of them healthy, and switch.
- * 3. Each selector or share that would gain traffic has an instance that has passed, and is
- *    healthy. A standby or a later selector does not count in its place.
- * 4. No risk is left. Risks span services, so the command asks for them separately.
+ *    when the release begins, the colour is taken to be starting, and they count as in rule 1.
+ *    That only gives the colour time, and ends at the timeout. Refusing the release then would
+ *    guard nothing, because a repeated one would find one of them healthy, and switch.
+ * 3. Each selector or share that would gain traffic has an instance that has passed, and will be
+ *    healthy. A standby or a later selector does not count in its place. A selector without any
+ *    instance is waited for too, because applications register themselves only once they are up.
+ * 4. No risk refuses the change. Risks span services, so the engine asks for them separately.
  *
  * Two kinds of instance fall under the first sentence of rule 2 even if no traffic moves. One is a
  * healthy instance that gains traffic, as by a higher weight. The other is a healthy instance that
  * keeps serving under a changed check. If it fails the new check but passes the saved one, it never
  * becomes unhealthy, and so the mistyped check is never saved.
  *
- * An instance on which no check runs or may run counts by its health alone.
+ * An instance on which no check runs or may run counts as passed, but stays unhealthy if it is.
  *
  * `planRollout` finds what each instance has to show, and `judgeRollout` compares that with the
- * results of the trials. `staging.ts` has the writes.
+ * results of the trials. `switch-order.ts` has the writes.
  */
 import { healthCheckOf, isSameCheck, type HealthCheck } from '../health/check.ts'
 import type { InstanceKey } from '../registry/ids.ts'
@@ -40,7 +42,8 @@ import { isStaged } from '../registry/owners.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
-import { changesRouting } from './staging.ts'
+import { changesRouting } from './policy-changes.ts'
+import type { TrialOutcome } from './trial.ts'
 import {
   findTrafficShift,
   type GainingGroup,
@@ -54,8 +57,9 @@ export interface RolloutInput {
   readonly before: RegistryService
   /** The service after the change, with each instance's present health. */
   readonly after: RegistryService
-  /** False if the change has a `StagingObstacle`. Only a changed check is then tried. */
-  readonly canStage: boolean
+  /** False if only a changed check is tried. A trial establishes no database role, for example. */
+  readonly triesGainers: boolean
+  readonly isStrict: boolean
   /** The names that the service takes over from another service, which loses their traffic. */
   readonly takenNames: readonly NameLabel[]
   /** Returns true for a name of `--accept`, for which no rule applies. */
@@ -67,7 +71,7 @@ export interface RolloutInput {
 /**
  * What an instance has to show before the switch.
  *
- * - `pass`: it passes its trial, and is healthy (rule 1).
+ * - `pass`: it passes its trial, and is healthy after the switch (rule 1).
  * - `pass_or_be_unhealthy`: it passes its trial, or is unhealthy (rule 2).
  * - `none`: it gets no traffic. It is new or has a new check, so a failure is worth a warning.
  */
@@ -79,13 +83,11 @@ export interface Candidate {
   /** The names that give the instance its duty. */
   readonly labels: readonly NameLabel[]
   readonly isNew: boolean
-  /** False for a new instance that is not staged yet, and so cannot be tried. */
-  readonly isRegistered: boolean
   /** The check in the files. Undefined if it does not run on this instance. */
   readonly check: HealthCheck | undefined
-  /** The check that the instance's health follows now. */
+  /** The check that the instance's health follows now, or would follow if it were registered. */
   readonly savedCheck: HealthCheck | undefined
-  /** True if that is another check than the one in the files. */
+  /** True if the instance is registered, and that is another check than the one in the files. */
   readonly hasUnsavedCheck: boolean
 }
 
@@ -94,12 +96,13 @@ interface NamedGroup extends GainingGroup {
 }
 
 export interface Rollout {
-  readonly movesTraffic: boolean
   readonly candidates: readonly Candidate[]
   /** The selectors and shares of rule 3. */
   readonly groups: readonly NamedGroup[]
   /** The instances of the colours that are taken to be starting. */
   readonly startingKeys: ReadonlySet<InstanceKey>
+  /** The accepted names that would otherwise have needed a trial. */
+  readonly waivedLabels: readonly NameLabel[]
 }
 
 export function planRollout(input: RolloutInput): Rollout {
@@ -110,28 +113,27 @@ export function planRollout(input: RolloutInput): Rollout {
   const duties = new Duties(versions)
   const groups: NamedGroup[] = []
   const startingKeys = new Set(input.startingKeys)
-  let movesTraffic = false
+  const waivedLabels: NameLabel[] = []
 
   for (const label of [undefined, ...serviceRoutingOf(after).names.keys()]) {
-    if (input.isAccepted(label)) continue
     const shift = findTrafficShift(versions, label)
-    const moves = input.takenNames.includes(label) || (shift.takesTraffic && !isAddition)
-    movesTraffic ||= moves
-    duties.addForChangedCheck(label, shift)
-    if (!input.canStage) continue
-    if (!moves) {
-      duties.addForHealthyGainers(label, shift)
-      continue
-    }
-    if (input.startingKeys === undefined)
+    const takes = shift.takesTraffic || (input.isStrict && shift.takesLastResort)
+    const moves = input.triesGainers && (input.takenNames.includes(label) || (takes && !isAddition))
+    const required = input.isAccepted(label) ? new Duties(versions) : duties
+    required.addForChangedCheck(label, shift)
+    if (moves && required === duties && input.startingKeys === undefined)
       for (const { key } of listStarting(shift, versions)) startingKeys.add(key)
-    duties.addForMove(label, shift, startingKeys)
-    groups.push(...shift.groups.map(({ selector, gainers }) => ({ label, selector, gainers })))
+    if (moves) required.addForMove(label, shift, startingKeys)
+    else if (input.triesGainers) required.addForHealthyGainers(label, shift)
+
+    if (required !== duties && (moves || !required.isEmpty)) waivedLabels.push(label)
+    if (required === duties && moves)
+      groups.push(...shift.groups.map(({ selector, gainers }) => ({ label, selector, gainers })))
   }
-  return { movesTraffic, candidates: duties.listCandidates(), groups, startingKeys }
+  return { candidates: duties.listCandidates(), groups, startingKeys, waivedLabels }
 }
 
-/** Returns true if the command has to try instances before it makes the change. */
+/** Returns true if the release has to try instances before it makes the change. */
 export function needsTrial({ candidates, groups }: Rollout): boolean {
   return groups.length > 0 || candidates.some(({ duty }) => duty !== 'none')
 }
@@ -189,6 +191,10 @@ class Duties {
     this.#keysWithUnsavedCheck = new Set(changed.map(({ key }) => key))
   }
 
+  get isEmpty(): boolean {
+    return this.#byKey.size === 0
+  }
+
   /** Rules 1 and 2. An instance that DNS returns even while it is unhealthy has to pass. */
   addForMove(label: NameLabel, shift: TrafficShift, startingKeys: ReadonlySet<InstanceKey>): void {
     for (const { key, healthy } of shift.groups.flatMap(({ gainers }) => gainers)) {
@@ -216,14 +222,12 @@ class Duties {
     return after.instances.list.flatMap((instance): Candidate[] => {
       const { key, enabled, healthy } = instance
       const { duty = 'none', labels = [] } = this.#byKey.get(key) ?? {}
-      const stored = before.instances.get(key)
-      const isRegistered = stored !== undefined
       const hasUnsavedCheck = this.#keysWithUnsavedCheck.has(key)
-      const isWorthTrying = newKeys.has(key) ? isRegistered : hasUnsavedCheck && healthy
+      const isWorthTrying = newKeys.has(key) || (hasUnsavedCheck && healthy)
       if (duty === 'none' && !(enabled && isWorthTrying)) return []
       const check = healthCheckOf(instance, after.settings)
-      const savedCheck = stored && healthCheckOf(stored, before.settings)
-      const facts = { isNew: newKeys.has(key), isRegistered, check, savedCheck, hasUnsavedCheck }
+      const savedCheck = healthCheckOf(before.instances.get(key) ?? instance, before.settings)
+      const facts = { isNew: newKeys.has(key), check, savedCheck, hasUnsavedCheck }
       return [{ instance, duty, labels: [...labels], ...facts }]
     })
   }
@@ -235,67 +239,52 @@ class Duties {
   }
 }
 
-/**
- * The outcome of an instance's latest trial. `unchecked` means that no check runs or may run on the
- * instance, and `untried` that there is no result yet.
- */
-export type TrialOutcome = 'passed' | 'failed' | 'unchecked' | 'untried'
-
 export interface RolloutVerdict {
-  /**
-   * - `ready`: rules 1 to 3 hold.
-   * - `needs_check`: they would hold if the instances that passed were healthy, which the saved
-   *   check prevents. The new check has to be saved before the switch.
-   * - `waiting`: an instance or a group is not ready.
-   */
-  readonly state: 'ready' | 'needs_check' | 'waiting'
+  /** True if rules 1 to 3 hold. */
+  readonly isReady: boolean
   /** The instances that hold up the switch, including those of `emptyGroups`. */
   readonly awaitedKeys: ReadonlySet<InstanceKey>
   /** The groups that break rule 3. */
   readonly emptyGroups: readonly NamedGroup[]
+  /** The instances that the switch makes healthy, because their trials count as their checks. */
+  readonly provenKeys: ReadonlySet<InstanceKey>
 }
 
 export function judgeRollout(
-  rollout: Rollout,
+  { candidates, groups }: Rollout,
   outcomeOf: (candidate: Candidate) => TrialOutcome,
 ): RolloutVerdict {
   const passes = (candidate: Candidate): boolean =>
     ['passed', 'unchecked'].includes(outcomeOf(candidate))
-  const works = (candidate: Candidate): boolean => passes(candidate) && candidate.instance.healthy
-  // Without a check, a pending instance becomes healthy, but one that has failed does not.
-  const worksOnceSaved = (candidate: Candidate): boolean => {
-    const { hasUnsavedCheck, check, instance } = candidate
-    const recovers = check ? outcomeOf(candidate) === 'passed' : instance.pending === true
-    return works(candidate) || (hasUnsavedCheck && recovers)
-  }
-  const now = findObstacles(rollout, passes, works)
-  if (isClear(now)) return { state: 'ready', ...now }
-  const onceSaved = findObstacles(rollout, passes, worksOnceSaved)
-  // While it waits, the command names only what saving the check would not cure.
-  return isClear(onceSaved) ? { state: 'needs_check', ...now } : { state: 'waiting', ...onceSaved }
-}
-
-type Obstacles = Omit<RolloutVerdict, 'state'>
-
-function findObstacles(
-  { candidates, groups }: Rollout,
-  passes: (candidate: Candidate) => boolean,
-  works: (candidate: Candidate) => boolean,
-): Obstacles {
+  const provenKeys = keysOf(candidates.filter((it) => isProven(it, outcomeOf(it))))
+  const works = (candidate: Candidate): boolean =>
+    passes(candidate) && (candidate.instance.healthy || provenKeys.has(candidate.instance.key))
   const awaited = candidates
     .filter(hasToPass)
     .filter((candidate) => !(candidate.duty === 'pass' ? works(candidate) : passes(candidate)))
-  const workingKeys = new Set(candidates.filter(works).map(({ instance }) => instance.key))
+  const workingKeys = keysOf(candidates.filter(works))
   const emptyGroups = groups.filter(
     ({ gainers }) => !gainers.some(({ key }) => workingKeys.has(key)),
   )
-  const instances = [
-    ...awaited.map(({ instance }) => instance),
-    ...emptyGroups.flatMap(({ gainers }) => gainers),
-  ]
-  return { awaitedKeys: new Set(instances.map(({ key }) => key)), emptyGroups }
+  const idleKeys = emptyGroups.flatMap(({ gainers }) => gainers.map(({ key }) => key))
+  const awaitedKeys = keysOf(awaited).union(new Set(idleKeys))
+  const isReady = awaitedKeys.size === 0 && emptyGroups.length === 0
+  return { isReady, awaitedKeys, emptyGroups, provenKeys }
 }
 
-function isClear({ awaitedKeys, emptyGroups }: Obstacles): boolean {
-  return awaitedKeys.size === 0 && emptyGroups.length === 0
+/**
+ * Returns true if an unhealthy instance has shown all that its checks would ask of it. That applies
+ * only where the saved check cannot say the same, because the instance is new or the check changes.
+ * Without a check, a pending instance becomes healthy, but one that has failed does not.
+ */
+function isProven(candidate: Candidate, outcome: TrialOutcome): boolean {
+  const { instance, isNew, hasUnsavedCheck, check, duty } = candidate
+  if (instance.down !== 'checks' || !(isNew || hasUnsavedCheck)) return false
+  if (outcome !== 'unchecked') return outcome === 'passed'
+  // If only the trial may not run, an instance that the switch does not need waits for its check.
+  return instance.pending === true && (check === undefined || duty === 'pass')
+}
+
+function keysOf(candidates: readonly Candidate[]): ReadonlySet<InstanceKey> {
+  return new Set(candidates.map(({ instance }) => instance.key))
 }

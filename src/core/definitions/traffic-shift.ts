@@ -38,11 +38,10 @@ export interface GainingGroup {
 }
 
 export interface TrafficShift {
-  /**
-   * True if a healthy instance leaves the answer, or a new split lowers a share. While the name
-   * fails open, its unhealthy instances are all that its clients have, so they count too.
-   */
+  /** True if a healthy instance leaves the answer, or a new split takes from a share. */
   readonly takesTraffic: boolean
+  /** True if the name fails open, and one of the unhealthy instances that it returns leaves. */
+  readonly takesLastResort: boolean
   readonly groups: readonly GainingGroup[]
   /** The instances that the name returns after the change, if the gainers work. */
   readonly servingKeys: ReadonlySet<InstanceKey>
@@ -60,7 +59,7 @@ interface Place {
   readonly shareOfPart: number
 }
 
-interface Answer {
+export interface Answer {
   /** Undefined if the service does not have the name. */
   readonly route: Route | undefined
   /** The index of the route's selector that answers. */
@@ -96,10 +95,12 @@ export function findTrafficShift(versions: ServiceVersions, label: NameLabel): T
   const lastResort = present.places.size === 0 ? findFailOpenKeys(before, label) : undefined
   const keptKeys = lastResort && findFailOpenKeys(after, label)
   const losesLastResort = keptKeys !== undefined && lastResort?.isSubsetOf(keptKeys) === false
-  const isEmptied = losesLastResort && keptKeys.size === 0 && expected.places.size === 0
+  const hadAnswer = present.places.size > 0 || (losesLastResort && keptKeys.size === 0)
+  const emptyShares = findEmptyShares(present, expected)
   return {
-    takesTraffic: losesInstance || losesLastResort || lowersShare(present, expected),
-    groups: [...findSkippedSelector(present, expected, isEmptied), ...groups],
+    takesTraffic: losesInstance || lowersShare(present, expected) || emptyShares.length > 0,
+    takesLastResort: losesLastResort,
+    groups: [...findSkippedSelector(present, expected, hadAnswer), ...emptyShares, ...groups],
     servingKeys: new Set(expected.places.keys()),
     returnedKeys: new Set(immediate.places.keys()),
   }
@@ -133,20 +134,34 @@ function findMeantInstances(
 
 /**
  * Returns an empty group if the change replaces a name's first selector with one that has no
- * instance, as after a typo. The next selector would silently answer in its place, or a name that
- * fails open `isEmptied`. No risk reports the latter, because that name is already down.
+ * instance, as after a typo, or before an application has registered itself. The next selector
+ * would silently answer in its place, or a name that `hadAnswer` would have none.
  */
 function findSkippedSelector(
   present: Answer,
   expected: Answer,
-  isEmptied: boolean,
+  hadAnswer: boolean,
 ): readonly GainingGroup[] {
   const [earlier, selector] = [present, expected].map(({ route }) => {
     return route?.steps[0] && formatSelector(route.steps[0])
   })
   if (earlier === undefined || selector === undefined) return []
-  const isSkipped = expected.step > 0 || isEmptied
+  const isSkipped = expected.step > 0 || (hadAnswer && expected.places.size === 0)
   return selector !== earlier && isSkipped ? [{ selector, gainers: [] }] : []
+}
+
+/** Returns an empty group for each part of a working name that gets more, and has no instance. */
+function findEmptyShares(present: Answer, expected: Answer): readonly GainingGroup[] {
+  if (present.places.size === 0) return []
+  const percents = new Map(
+    present.route?.split.map(({ selector, percent }) => [formatSelector(selector), percent]),
+  )
+  const served = new Set(expected.places.values().map(({ part }) => part))
+  return (expected.route?.split ?? []).flatMap((share, part) => {
+    const selector = formatSelector(share.selector)
+    const hasGrown = share.percent > (percents.get(selector) ?? 0)
+    return hasGrown && !served.has(part) ? [{ selector, gainers: [] }] : []
+  })
 }
 
 /** Returns true if the split changes, and the instances of one of its parts get less traffic. */
@@ -186,7 +201,7 @@ function findFailOpenKeys(service: RegistryService, label: NameLabel): ReadonlyS
 }
 
 /** Plans an answer as DNS does. It never fails open, because only working instances have shares. */
-function planAnswer(service: RegistryService, label: NameLabel): Answer {
+export function planAnswer(service: RegistryService, label: NameLabel): Answer {
   const route = routeOf(service, label)
   if (route === undefined) return { route, step: -1, places: new Map() }
   const { chosen, plan } = chooseForRoute(service, route, false)

@@ -32,9 +32,13 @@ export type ParamName =
   | 'undrain'
   | 'definitions'
   | 'step'
-  | 'trials'
+  | 'acceptAll'
+  | 'safe'
+  | 'progress'
+  | 'ifReplaced'
+  | 'removeMetadata'
+  | 'timeout'
   | 'accept'
-  | 'memory'
   | 'readOnly'
   | 'alias'
   | CatalogParam
@@ -205,7 +209,7 @@ type RecordParam =
   | 'transfer'
   | 'wait'
 
-type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected' | 'last'
+type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
 
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
@@ -265,10 +269,14 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   expected: 32_768,
   dryRun: SHORT,
   definition: BY_SETTING,
-  trials: SHORT,
+  acceptAll: SHORT,
+  safe: SHORT,
+  progress: SHORT,
+  ifReplaced: SHORT,
+  removeMetadata: BY_SETTING,
+  timeout: SHORT,
   // A thousand DNS names of the usual length.
   accept: 65_536,
-  memory: BY_SETTING,
   prune: SHORT,
   force: SHORT,
   pending: SHORT,
@@ -278,7 +286,6 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   allowEmpty: SHORT,
   owner: 128,
   ownUnit: SHORT,
-  last: SHORT,
   values: 262_144,
   to: 4 * 255,
   ttl: SHORT,

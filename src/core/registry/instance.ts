@@ -199,6 +199,8 @@ export interface Instance {
    * instance, and `local` once its application has registered it in Cairn. Absent if unknown.
    */
   readonly home?: 'remote' | 'local' | undefined
+  /** Set if `cairn apply` has added the instance without an owner. A later file may then omit it. */
+  readonly isApplied?: true | undefined
 }
 
 /**
@@ -351,3 +353,6 @@ export function isSameMetadata(a: Metadata, b: Metadata): boolean {
   }
   return true
 }
+
+/** The instance metadata key in which Spring Cloud Alibaba reports `[2001:db8::7]`. */
+export const IPV6_KEY = 'IPv6'

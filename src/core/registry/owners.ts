@@ -5,10 +5,10 @@ import type { Instance } from './instance.ts'
 /** The instance metadata key that holds the label given to `cairn apply --owner`. */
 export const OWNER_KEY = 'cairn.owner'
 
-/** The instance metadata key that marks a new instance which a rollout has added with weight 0. */
+/** The instance metadata key of a new instance that a release of 0.11.0 has added with weight 0. */
 export const STAGED_KEY = 'cairn.staged'
 
-/** Returns true if an instance waits for the switch of a rollout. Any other weight ends that. */
+/** Returns true if such a release has not switched to the instance. Any other weight ends that. */
 export function isStaged({ weight, metadata }: Pick<Instance, 'weight' | 'metadata'>): boolean {
   return weight === 0 && metadata.has(STAGED_KEY)
 }

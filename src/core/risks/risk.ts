@@ -16,6 +16,7 @@ export interface Risk {
     | 'target_hidden'
     | 'zero_share_lifted'
     | 'secondaries_unserved'
+    | 'primary_removed'
   readonly name: string
   /**
    * The name at which an alias ends, the wildcard or zone file that would be hidden, or the zone
@@ -40,8 +41,8 @@ export interface Risk {
   readonly lastClient?: string | undefined
   /** For `has_subscribers`, some of the Nacos clients, such as `10.0.0.9 (gateway)`. */
   readonly subscribers?: readonly string[] | undefined
-  /** True if the risk ends when new instances pass their checks. */
-  readonly isTemporary?: true | undefined
+  /** True if the server refuses the change until the caller accepts this name. */
+  readonly refuses?: true | undefined
 }
 
 /** A name that would disappear while Cairn cannot tell whether it is in use. */
@@ -49,20 +50,26 @@ export interface UnknownUse {
   readonly name: string
   /** Why lookups may have gone unnoticed, such as `member b did not answer`. */
   readonly reason: string
+  /** True if the server refuses the change until the caller accepts this name. */
+  readonly refuses?: true | undefined
 }
 
 /** What a change would break. */
 export interface RiskReport {
-  /** The first 1,000 risks of names that the caller may read. */
+  /** True if the server does not make the change. */
+  readonly isRefused: boolean
+  /** The first 1,000 risks of names that the caller may read. Those that refuse come first. */
   readonly risks: readonly Risk[]
   /** The number of other risks. */
   readonly unlistedRisks: number
-  /** How many of those end when new instances pass their checks. Absent if none. */
-  readonly unlistedTemporaryRisks?: number | undefined
+  /** How many risks and unknown uses refuse the change, but are not listed. Absent if none. */
+  readonly unlistedRefusals?: number | undefined
+  /** The accepted names on which the change has no effect that needs accepting. Absent if none. */
+  readonly unusedAccepts?: readonly string[] | undefined
   /** The number of names that would disappear while Cairn cannot tell whether they are in use. */
   readonly unobservedNames: number
   /** The first 1,000 of those names that the caller may read. Absent if there are none. */
-  readonly unknownUses?: readonly UnknownUse[]
+  readonly unknownUses?: readonly UnknownUse[] | undefined
   /** The number of outside names about which no upstream server was asked, or none answered. */
   readonly uncheckedNames: number
   /** The new zones about which no upstream server answered. */

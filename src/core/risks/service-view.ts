@@ -123,11 +123,7 @@ export class ServiceView {
     isSelected: (instance: Instance) => boolean,
     apex: string,
   ): Omit<ServiceAnswer, 'isLocalOnly'> {
-    const route = routeOf(service, extraName)
-    const { chosen } = chooseForRoute(withFinishedDrains(service), route, false, isSelected)
-    const healthy = chosen.filter(
-      (one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip),
-    )
+    const healthy = listHealthyAnswer(service, extraName, isSelected)
     const { v4, v6 } = mergeByAddress(healthy, usesMetadataIPv6(service.settings))
     const addressTypes = [
       ...(v4.hosts.length > 0 ? [TYPE.A] : []),
@@ -162,6 +158,21 @@ export class ServiceView {
     }
     return undefined
   }
+}
+
+/**
+ * Returns the healthy instances with which a name answers once the drains that have begun are
+ * finished. A name has lost its last instance when this list is empty. Every decision that depends
+ * on that question asks it here.
+ */
+export function listHealthyAnswer(
+  service: RegistryService,
+  extraName: string | undefined,
+  isSelected?: (instance: Instance) => boolean,
+): readonly Instance[] {
+  const route = routeOf(service, extraName)
+  const { chosen } = chooseForRoute(withFinishedDrains(service), route, false, isSelected)
+  return chosen.filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
 }
 
 /** Returns the labels of a service's names. Its own name has the label undefined. */

@@ -1,55 +1,32 @@
 import type { Instance, Metadata } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
-import { deriveStatuses, isUp, type StatusContext } from './name-status.ts'
 import { SPLIT_KEY } from '../registry/routing.ts'
 import { decideSplit, type CanaryDecision } from './canary.ts'
-import type { NameStatus, SiteFault } from './status-reasons.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
-import { withoutDrains } from '../registry/drain-marks.ts'
+import { drainsOf, requestsDrain, withoutDrains } from '../registry/drain-marks.ts'
 import { removeDrain } from '../registry/drain-reasons.ts'
 
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
 export interface IntendedChange {
-  readonly edit: (instance: Instance) => Instance
+  readonly edit?: ((instance: Instance) => Instance) | undefined
   /** The new metadata of the service. */
   readonly metadata?: Metadata | undefined
   /** The end of a canary, which takes the place of `metadata`. */
   readonly canary?: CanaryDecision | undefined
   /** The instances to add, unless the service has their keys. */
   readonly added?: readonly Instance[] | undefined
-  readonly editChecks?: ((settings: ServiceSettings) => ServiceSettings) | undefined
-}
-
-export interface Impact<Name> {
-  /** The names that have a healthy instance, and would have none. */
-  readonly namesAtRisk: readonly Name[]
-  /** The names whose lookups would go to a part of the split that has 0%. */
-  readonly namesOnZeroShare: readonly Name[]
-  /** The faults that sites would newly have. */
-  readonly sitesAtRisk: readonly (SiteFault & { readonly name: Name })[]
-}
-
-/**
- * Returns the labels of the names that a change would harm.
- * The service's own name has the label undefined. A drain that has begun counts as finished.
- */
-export function findNamesAtRisk(
-  service: RegistryService,
-  change: IntendedChange,
-  context: StatusContext,
-): Impact<string | undefined> {
-  return compareServices(service, applyIntent(service, change), context)
+  readonly editSettings?: ((settings: ServiceSettings) => ServiceSettings) | undefined
 }
 
 /** Returns a service as a change would leave it. */
 export function applyIntent(service: RegistryService, change: IntendedChange): RegistryService {
-  const { edit, canary, added = [], editChecks } = change
+  const { edit = (instance: Instance) => instance, canary, added = [], editSettings } = change
   const metadata = canary ? metadataAfter(service, canary) : change.metadata
   const routed = metadata ? { ...service.settings, metadata } : service.settings
   const instances = Instances.of([...added, ...service.instances.list.map(edit)])
   return withoutUncheckedRoles(
-    { ...service, settings: editChecks?.(routed) ?? routed, instances },
+    { ...service, settings: editSettings?.(routed) ?? routed, instances },
     service,
   )
 }
@@ -61,40 +38,6 @@ export function withoutUncheckedRoles(
 ): RegistryService {
   const isLost = hasRoleCheck(before.settings) && !hasRoleCheck(after.settings)
   return isLost && after.roles !== undefined ? { ...after, roles: new Map() } : after
-}
-
-/** Like `findNamesAtRisk`, for two versions of a service. */
-export function compareServices(
-  from: RegistryService,
-  to: RegistryService,
-  context: StatusContext,
-): Impact<string | undefined> {
-  /** Maps each name that has a healthy instance to its status. */
-  const namesUp = (service: RegistryService): ReadonlyMap<string | undefined, NameStatus> => {
-    const statuses = deriveStatuses(withFinishedDrains(service), context)
-    return new Map(statuses.filter(isUp).map((name) => [name.extraName, name]))
-  }
-  // A site is judged only while it has an instance.
-  const removed = from.instances.list.filter(({ key }) => to.instances.get(key) === undefined)
-  const instances = Instances.of([...to.instances.list, ...removed.map(disable)])
-  const [before, after] = [namesUp(from), namesUp({ ...to, instances })]
-  const names = [...before.keys()]
-  return {
-    namesAtRisk: names.filter((name) => !after.has(name)),
-    namesOnZeroShare: names.filter(
-      (name) => isOnZeroShare(after.get(name)) && !isOnZeroShare(before.get(name)),
-    ),
-    sitesAtRisk: names.flatMap((name) => {
-      const known = new Map(before.get(name)?.sites?.map(({ site, reason }) => [site, reason]))
-      return (after.get(name)?.sites ?? [])
-        .filter(({ site, reason }) => known.get(site) !== reason)
-        .map(({ site, reason }) => ({ name, site, reason }))
-    }),
-  }
-}
-
-function isOnZeroShare(name: NameStatus | undefined): boolean {
-  return name?.reasons.includes('zero_share') === true
 }
 
 function metadataAfter({ settings, instances }: RegistryService, canary: CanaryDecision): Metadata {
@@ -122,4 +65,19 @@ export function undrain(instance: Instance, owner?: string): Instance {
   const own = withoutDrains(instance)
   if (removeDrain(own.drains, owner) !== null) return instance
   return { ...own, drains: undefined, drain: undefined }
+}
+
+/**
+ * Returns an instance with new values, as DNS would treat it. Metadata can begin a drain, and
+ * enabling an instance does not end a drain that began while the instance was disabled.
+ */
+export function withValues(before: Instance, values: Partial<Instance>): Instance {
+  const after = { ...before, ...values }
+  const staysDrained = !before.enabled && drainsOf(before) !== undefined
+  return staysDrained || requestsDrain(after.metadata) ? disable(after) : after
+}
+
+/** Returns true unless an operator has drained or disabled an instance, or taken its weight. */
+export function isInService({ enabled, weight, drain }: Instance): boolean {
+  return enabled && weight > 0 && drain === undefined
 }

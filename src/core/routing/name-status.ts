@@ -17,6 +17,7 @@ import type { NameStatus, StatusReason } from './status-reasons.ts'
 import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
 import { configuredLocality, type AnswerPolicy } from './answer-policy.ts'
 import { judgeSites, siteOf } from './site-status.ts'
+import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
 
 /** How long new instances may wait for their first successful check before the name is down. */
 const FIRST_CHECK_GRACE_MS = 60_000
@@ -148,6 +149,7 @@ function judgeName(
     // A removed instance has no role, so it is unknown whether a route by role selected it.
     expired: route.isByRole ? [] : watched(expired),
     expiredSites: earlier.flatMap((name) => name.expiredSites ?? []),
+    isDualStack: readPolicy(service.settings.metadata, POLICY_KEYS.ipv6) === true,
     isWithdrawn,
     isPublishable,
   })

@@ -2,7 +2,9 @@
  * Judges a name as the clients of each site see it. A route is planned for the whole service, and
  * locality then narrows the answer to one cluster, which can leave nothing or only a canary.
  */
-import type { Instance } from '../registry/instance.ts'
+import { canonicalHost } from '../../kernel/address.ts'
+import { isIPv4 } from '../../kernel/ip.ts'
+import { IPV6_KEY, type Instance } from '../registry/instance.ts'
 import type { LocalityMode } from '../registry/policy-keys.ts'
 import { isStandby, remainingPercent, type Route } from '../registry/routing.ts'
 import { onSide } from '../registry/select.ts'
@@ -22,6 +24,8 @@ export interface SiteInput {
   readonly expired: readonly Instance[]
   /** The sites whose last instance had expired at the previous verdict. */
   readonly expiredSites: readonly string[]
+  /** True if AAAA answers also have the addresses from the instances' metadata. */
+  readonly isDualStack: boolean
   readonly isWithdrawn: (instance: Instance) => boolean
   readonly isPublishable: (host: string) => boolean
 }
@@ -110,7 +114,10 @@ function findCanaryParts(route: Route): readonly number[] {
   return [...percents.keys()].filter((part) => part !== stable && percents[part] !== 0)
 }
 
-/** Returns true if a site's lookups all stay in the site, and go to canaries. */
+/**
+ * Returns true if a site's lookups all stay in the site, and go to canaries. A and AAAA lookups are
+ * judged apart, because a stable instance with only an IPv6 address is of no use to an IPv4 client.
+ */
 function isOnCanary(
   routed: readonly Instance[],
   canaries: readonly number[],
@@ -123,5 +130,13 @@ function isOnCanary(
   const { chosen, isProtected, capacity } = chooseCandidates(near, plan.protectThreshold, false)
   const spills = mode === 'spill' && capacity * OVERPROVISIONING < 1
   if (spills || (isProtected && mode !== 'only')) return false
-  return chosen.every(isCanary) && chosen.some((each) => canServe(each, input))
+  const hasIPv4 = ({ ip }: Instance): boolean => isIPv4(canonicalHost(ip))
+  const hasIPv6 = (instance: Instance): boolean =>
+    hasIPv4(instance)
+      ? input.isDualStack && instance.metadata.has(IPV6_KEY)
+      : instance.ip.includes(':')
+  // The whole answer stands for the instances that have host names.
+  return [chosen, chosen.filter(hasIPv4), chosen.filter(hasIPv6)].some(
+    (answer) => answer.every(isCanary) && answer.some((each) => canServe(each, input)),
+  )
 }

@@ -17,14 +17,20 @@ const LENGTH_MAX = 2 ** 18
 export class WriteGroup {
   readonly #expect = new Map<string, WritePrecondition>()
   readonly #changes = new Map<string, EntryChange>()
+  readonly #entriesMax: number
   #length = 0
+
+  /** `reserved` is the number of entries that the caller adds to the combined write. */
+  constructor(reserved: number = 0) {
+    this.#entriesMax = WRITE_ENTRIES_MAX - reserved
+  }
 
   /** Returns true if `write` may be added. An empty group accepts any write. */
   accepts({ expect, changes }: StoreWrite): boolean {
     if (this.#changes.size === 0) return true
     return (
-      this.#changes.size + changes.length <= WRITE_ENTRIES_MAX &&
-      this.#expect.size + expect.length <= WRITE_ENTRIES_MAX &&
+      this.#changes.size + changes.length <= this.#entriesMax &&
+      this.#expect.size + expect.length <= this.#entriesMax &&
       this.#length + changesLength(changes) <= LENGTH_MAX &&
       changes.every(({ key }) => !this.#changes.has(key)) &&
       expect.every(({ key, revision }) => {

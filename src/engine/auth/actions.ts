@@ -26,6 +26,7 @@ export type Action =
   | ReadService
   | WriteService
   | DrainHosts
+  | WriteServices
   | ReadServices
   | ReadConfig
   | WriteConfig
@@ -74,6 +75,11 @@ export interface WriteService {
 /** Permission to request a host's drain or its end. Each service is then checked separately. */
 export interface DrainHosts {
   readonly action: 'drain_hosts'
+}
+
+/** Permission to apply the definitions of several services. Each is then checked separately. */
+export interface WriteServices {
+  readonly action: 'write_services'
 }
 
 /** Permission to list the services of a namespace or of one of its groups. */
@@ -183,6 +189,7 @@ export const WRITE_ACTIONS: ReadonlySet<Action['action']> = new Set<Action['acti
   'admin',
   'write',
   'drain_hosts',
+  'write_services',
   'write_config',
   'write_configs',
   'copy_configs',
@@ -244,6 +251,7 @@ export function allows(
     case 'list_namespaces':
       return permissions.permissions.length > 0
     case 'drain_hosts':
+    case 'write_services':
       return permittedServices(permissions, 'write').length > 0
     case 'read_records':
     case 'write_records':

@@ -52,6 +52,7 @@ import {
 import type { DenialAudit } from './denial-audit.ts'
 import type { ServiceScope } from '../../core/registry/host-rules.ts'
 import type { Credential } from '../../core/auth/credential.ts'
+import type { WriteCondition } from '../store/write-condition.ts'
 
 /**
  * The sender of a request. Also holds the data needed to detect that this server process was paused
@@ -71,6 +72,8 @@ interface RequestOrigin {
   readonly stalls: StallDetector | undefined
   /** Returns true if the request's browser session has ended. Absent if there is no session. */
   readonly isSessionEnded?: RequestIdentity['isSessionEnded']
+  /** See `WriteContext.condition`. */
+  readonly condition?: WriteCondition | undefined
 }
 
 /** The account on whose behalf a request runs, and the password or key that proved it. */
@@ -206,6 +209,29 @@ class AccessGrant<W extends Action> {
     if (!this.may({ verb: 'write', subject: 'naming', ...service })) return undefined
     const caller = { account: this.account, credential: this.#credential }
     return new AccessGrant({ action: 'write', service }, this.#origin, caller, this.#permissionsOf)
+  }
+
+  get condition(): WriteCondition | undefined {
+    return this.#origin.condition
+  }
+
+  /** Returns the same grant, all of whose writes to the store depend on `condition`. */
+  onCondition(condition: WriteCondition | undefined): Grant<W> {
+    return this.#withOrigin({ ...this.#origin, condition })
+  }
+
+  /**
+   * Returns the grant of a request whose client is still waiting for it, long after it was sent.
+   * Past stalls then no longer make the request stale, but the client's departure does at once.
+   */
+  renew(hasLeft: () => boolean): Grant<W> {
+    const sentAfter = this.#origin.stalls?.lastStall() ?? Infinity
+    return this.#withOrigin({ ...this.#origin, sentAfter, isAbandoned: hasLeft })
+  }
+
+  #withOrigin(origin: RequestOrigin): Grant<W> {
+    const caller = { account: this.account, credential: this.#credential }
+    return new AccessGrant(this.#action, origin, caller, this.#permissionsOf)
   }
 
   /** Returns the permissions that the caller would have if it could write whatever it may read. */

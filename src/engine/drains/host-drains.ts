@@ -28,7 +28,7 @@ interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'cluster'> {
   readonly clock: Pick<EngineClock, 'after' | 'wall'>
 }
 
-interface HostDrainRequest {
+export interface HostDrainRequest {
   readonly host: string
   /** Whether the drain also covers later instances. */
   readonly keeps: boolean
@@ -82,10 +82,22 @@ export class HostDrains {
     const present = targets
       .filter(({ ref }) => grant.toWrite(ref) !== undefined)
       .map(({ ref, key }) => instanceRecordKey(ref, key))
-    const rule = keeps ? await hostRules.add(grant, host, present) : undefined
-    // An instance may have registered while the rule was being stored.
+    const drain = (some: readonly Target[]): Promise<readonly TargetOutcome[]> =>
+      this.#changeEach(grant, some, (one, key) => this.#beginAt(one, key))
+    // Everything durable goes first and together, so that it shares a transaction. If the guard has
+    // to judge the drain again, nothing has changed yet.
+    const stored = targets.filter(({ key }) => splitInstanceKey(key).kind === 'persistent')
+    const [rule, first] = await Promise.all([
+      keeps ? hostRules.add(grant, host, present) : undefined,
+      drain(stored),
+    ])
+    // An instance may have registered in the meantime.
     if (keeps) targets = await this.#scan(grant, select)
-    const instances = await this.#changeEach(grant, targets, (one, key) => this.#beginAt(one, key))
+    const idOf = ({ ref, key }: Target): string => instanceRecordKey(ref, key)
+    const done = new Map(first.map((outcome) => [idOf(outcome), outcome]))
+    for (const outcome of await drain(targets.filter((target) => !done.has(idOf(target)))))
+      done.set(idOf(outcome), outcome)
+    const instances = targets.flatMap((target) => done.get(idOf(target)) ?? [])
     return { instances, isRuleChanged: rule?.isChanged === true, keptUntil: rule?.until }
   }
 

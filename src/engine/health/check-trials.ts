@@ -24,10 +24,11 @@ import { NO_OPINION } from './second-opinions.ts'
 
 const TRIAL_TOPIC = 'check-trials'
 const HURRY_TOPIC = 'hurry-checks'
+const VOUCH_TOPIC = 'vouch-for-instances'
 /** The checks of one call that run at once. `ProbeDriver.test` limits those of all calls. */
 const CONCURRENT_MAX = 50
-/** A call starts no check after this time, so that a huge service is tried in several calls. */
-const START_WITHIN_MS = 2_000
+/** A call starts no check after this time, so that the next call can put the others first. */
+const START_WITHIN_MS = 1_000
 /** A peer gets less time, because the caller waits for it after its own checks. */
 const PEER_START_WITHIN_MS = 300
 /** The time for a peer's query and reply to travel, and for it to load a driver. */
@@ -36,8 +37,8 @@ const PEER_SLACK_MS = 500
 const RETRY_MS = millis(50)
 /** The checks of one call that the peers repeat. */
 const OPINIONS_MAX = 100
-/** The instances in one message of `hurry`. */
-const HURRIED_MAX = 1_000
+/** The instances in one message of `hurry` or `vouch`. */
+const LISTED_MAX = 1_000
 
 /** The part of `ClusterQueries` that trials use. */
 interface TrialQueries {
@@ -52,13 +53,13 @@ interface TrialQueries {
 }
 
 interface Deps {
-  readonly probes: Pick<ProbeDriver, 'test' | 'hurry'>
+  readonly probes: Pick<ProbeDriver, 'test' | 'hurry' | 'vouch'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   readonly queries: TrialQueries | undefined
 }
 
 /** Returns true if a check did not run only because of a limit, so that a later one may. */
-export function isPostponed({ outcome, error }: Finding): boolean {
+function isPostponed({ outcome, error }: Finding): boolean {
   return outcome === 'untried' && (error === 'busy' || error === 'too_many_on_host')
 }
 
@@ -69,63 +70,81 @@ export class CheckTrials {
   constructor(deps: Deps) {
     this.#deps = deps
     deps.queries?.handle(TRIAL_TOPIC, (text) => this.#replyToTrial(text))
-    deps.queries?.handle(HURRY_TOPIC, (text) => {
-      const { service, keys } = asObject(parseJson(text))
-      const ref = readServiceKey(asString(service))
-      for (const key of asStrings(keys)) deps.probes.hurry(ref, parseInstanceKey(key))
-      return undefined
-    })
+    for (const [topic, verb] of [
+      [HURRY_TOPIC, 'hurry'],
+      [VOUCH_TOPIC, 'vouch'],
+    ] as const) {
+      deps.queries?.handle(topic, (text) => {
+        const { service, keys } = asObject(parseJson(text))
+        const ref = readServiceKey(asString(service))
+        for (const key of asStrings(keys)) deps.probes[verb](ref, parseInstanceKey(key))
+        return undefined
+      })
+    }
   }
 
   /**
-   * Runs checks now, and returns their findings in the same order. It changes no health, so the
-   * checks need not be saved. As with a scheduled check, the other members repeat one that got no
-   * response, because only this member's path to the instance may be broken.
+   * Runs checks now, and reports each finding as soon as it is final. A check that could not start
+   * in time gets none. No health changes, so the checks need not be saved. As with a scheduled
+   * check, the other members repeat one that got no response, because only this member's path to
+   * the instance may be broken.
    */
-  async run(checks: readonly HealthCheck[]): Promise<readonly Finding[]> {
-    const findings = await this.#runHere(checks, START_WITHIN_MS)
-    const unreached = checks
-      .filter((_, i) => {
-        const finding = findings[i] ?? NO_OPINION
-        return needsOpinions(finding) && !isPostponed(finding)
-      })
-      .slice(0, OPINIONS_MAX)
-    const opinions = await this.#askPeers(unreached)
-    return checks.map((check, i) =>
-      weighOpinions(findings[i] ?? NO_OPINION, opinions.get(check) ?? []),
-    )
+  async run(
+    checks: readonly HealthCheck[],
+    onFinding: (index: number, finding: Finding) => void,
+  ): Promise<void> {
+    const unreached: (readonly [index: number, check: HealthCheck, own: Finding])[] = []
+    await this.#runHere(checks, START_WITHIN_MS, (index, check, finding) => {
+      const asksPeers = this.#deps.queries && needsOpinions(finding)
+      if (asksPeers && unreached.length < OPINIONS_MAX) unreached.push([index, check, finding])
+      else onFinding(index, finding)
+    })
+    const opinions = await this.#askPeers(unreached.map(([, check]) => check))
+    for (const [index, check, own] of unreached)
+      onFinding(index, weighOpinions(own, opinions.get(check) ?? []))
   }
 
   /** Makes the members that decide the health of some instances run their saved checks now. */
   hurry(ref: ServiceRef, keys: readonly InstanceKey[]): void {
-    const { probes, queries } = this.#deps
-    if (keys.length === 0) return
-    for (const key of keys) probes.hurry(ref, key)
-    const text = JSON.stringify({
-      service: serviceRecordKey(ref),
-      keys: keys.slice(0, HURRIED_MAX),
-    })
-    for (const peer of queries?.others ?? []) queries?.notify(peer, HURRY_TOPIC, text)
+    for (const key of keys) this.#deps.probes.hurry(ref, key)
+    this.#notifyPeers(HURRY_TOPIC, ref, keys)
   }
 
-  /** A check that could not start within `startWithinMs` gets the finding `busy`. */
-  async #runHere(checks: readonly HealthCheck[], startWithinMs: number): Promise<Finding[]> {
+  /** Tells those members that some instances have passed the check that is about to be saved. */
+  vouch(ref: ServiceRef, keys: readonly InstanceKey[]): void {
+    for (const key of keys) this.#deps.probes.vouch(ref, key)
+    this.#notifyPeers(VOUCH_TOPIC, ref, keys)
+  }
+
+  #notifyPeers(topic: string, ref: ServiceRef, keys: readonly InstanceKey[]): void {
+    const { queries } = this.#deps
+    if (keys.length === 0) return
+    const text = JSON.stringify({ service: serviceRecordKey(ref), keys: keys.slice(0, LISTED_MAX) })
+    for (const peer of queries?.others ?? []) queries?.notify(peer, topic, text)
+  }
+
+  /** Leaves out the checks that could not start within `startWithinMs`. */
+  async #runHere(
+    checks: readonly HealthCheck[],
+    startWithinMs: number,
+    onFinding: (index: number, check: HealthCheck, finding: Finding) => void,
+  ): Promise<void> {
     const { probes, clock } = this.#deps
     const deadline = clock.now() + startWithinMs
-    const findings = checks.map(() => NO_OPINION)
     const queue = checks.entries()
     const work = async (): Promise<void> => {
-      for (const [i, check] of queue) {
+      for (const [index, check] of queue) {
         while (clock.now() < deadline) {
           const { outcome, error } = await probes.test(check)
-          findings[i] = { outcome, error }
-          if (!isPostponed({ outcome, error })) break
+          if (!isPostponed({ outcome, error })) {
+            onFinding(index, check, { outcome, error })
+            break
+          }
           await new Promise<void>((resolve) => void clock.after(RETRY_MS, resolve))
         }
       }
     }
     await Promise.all(checks.slice(0, CONCURRENT_MAX).map(work))
-    return findings
   }
 
   async #askPeers(checks: readonly HealthCheck[]): Promise<Map<HealthCheck, readonly Finding[]>> {
@@ -149,7 +168,7 @@ export class CheckTrials {
     }
   }
 
-  #replyToTrial(text: string): Promise<string> {
+  async #replyToTrial(text: string): Promise<string> {
     const query = asObject(parseJson(text))
     const checkers = asObjects(query['checkers']).map(loadChecker)
     const targets = asObjects(query['targets']).slice(0, OPINIONS_MAX)
@@ -160,7 +179,13 @@ export class CheckTrials {
       return [{ checker, ...address, reportsRole: reportsRole === true }]
     })
     // The findings are matched by their position.
-    if (checks.length < targets.length) return Promise.resolve('[]')
-    return this.#runHere(checks, PEER_START_WITHIN_MS).then((all) => JSON.stringify(all))
+    if (checks.length < targets.length) return '[]'
+    const findings = checks.map(() => NO_OPINION)
+    await this.#runHere(
+      checks,
+      PEER_START_WITHIN_MS,
+      (index, _, found) => (findings[index] = found),
+    )
+    return JSON.stringify(findings)
   }
 }

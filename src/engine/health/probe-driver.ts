@@ -22,7 +22,12 @@ import {
   ProbeSchedule,
 } from '../../core/health/probe-schedule.ts'
 import { hasResponded, needsOpinions, weighOpinions } from '../../core/health/opinions.ts'
-import { isAboutToFall, judgeCheck, judgeName } from '../../core/health/check-verdict.ts'
+import {
+  isAboutToFall,
+  judgeCheck,
+  judgeName,
+  withoutFailures,
+} from '../../core/health/check-verdict.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -334,6 +339,19 @@ export class ProbeDriver implements Disposable {
     const target = this.#targets.find(ref, key)
     if (target !== undefined)
       this.#hurry(target, target.isHealthy ? 0 : thresholdsOf(target.check).rise)
+  }
+
+  /**
+   * Makes an instance healthy that has failed its saved check, but has passed the one that a release
+   * is about to save. Does nothing unless this member decides its health. If the release then does
+   * not switch, the saved check takes the instance down again.
+   */
+  vouch(ref: ServiceRef, key: InstanceKey): void {
+    const target = this.#targets.find(ref, key)
+    const instance = this.#deps.registry.find(ref, key)
+    if (target === undefined || !this.#isOwned(target) || instance?.down !== 'checks') return
+    target.state = withoutFailures(target.state)
+    this.#commitResult(ref, instance, true)
   }
 
   /**

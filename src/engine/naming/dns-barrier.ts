@@ -20,6 +20,11 @@ export class DnsBarrier {
     const ref = action.action === 'write' ? action.service : undefined
     return this.#zones.whenPublished?.('small', ref)?.then(() => reply) ?? reply
   }
+
+  /** Resolves when DNS has all changes so far, also those of large services. */
+  async whenAllPublished(): Promise<void> {
+    await this.#zones.whenPublished?.('all')
+  }
 }
 
 const CHANGES_SERVICES: ReadonlySet<Action['action']> = new Set(['write', 'drain_hosts', 'admin'])

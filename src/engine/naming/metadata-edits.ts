@@ -12,13 +12,21 @@ import type { MaybePromise } from '../store/store-client.ts'
 import type { Naming } from './naming.ts'
 import { metadataConflictError } from './write-errors.ts'
 import { rejectNewNegation } from '../../core/routing/selector-warnings.ts'
+import type { RegistryService } from '../../core/registry/state.ts'
+import { withValues, type IntendedChange } from '../../core/routing/impact.ts'
 
-interface MetadataChange {
+export interface MetadataChange {
   /** The instance to change, or undefined for the service itself. */
   readonly key: InstanceKey | undefined
   /** The metadata that the caller expects to replace. */
   readonly from: Metadata
   readonly to: Metadata
+}
+
+/** Throws `invalid_argument` if a change of metadata sets an invalid routing value. */
+export function rejectInvalid(from: Metadata, to: Metadata, of: 'service' | 'instance'): void {
+  const error = findRejectedMetadata(from, to, of)
+  if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
 }
 
 interface CanaryOutcome {
@@ -43,8 +51,7 @@ export class MetadataEdits {
    */
   set(grant: Grant<WriteService>, { key, from, to }: MetadataChange): MaybePromise<unknown> {
     const naming = this.#naming
-    const error = findRejectedMetadata(from, to, key === undefined ? 'service' : 'instance')
-    if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+    rejectInvalid(from, to, key === undefined ? 'service' : 'instance')
     if (key === undefined) {
       return naming.services.updateService(grant, { metadata: to }, ({ metadata }) => {
         checkUnchanged(metadata, from)
@@ -57,6 +64,20 @@ export class MetadataEdits {
       () => ({ metadata: to }),
       () => checkUnchanged(naming.find(grant)?.instances.get(key)?.metadata, from),
     )
+  }
+
+  /** Describes the effect of `set` for the guard. Throws like `set`, which outweighs any risk. */
+  intend(service: RegistryService, { key, from, to }: MetadataChange): IntendedChange {
+    rejectInvalid(from, to, key === undefined ? 'service' : 'instance')
+    if (key !== undefined) {
+      checkUnchanged(service.instances.get(key)?.metadata, from)
+      return { edit: (one) => (one.key === key ? withValues(one, { metadata: to }) : one) }
+    }
+    // A missing service has no risks, and `set` reports it.
+    if (service.declared || service.instances.size > 0)
+      checkUnchanged(service.settings.metadata, from)
+    rejectNewNegation(service.settings, { metadata: to }, service.instances.list)
+    return { metadata: to }
   }
 
   /** Promotes, rolls back or removes a canary. `check` receives the split that is replaced. */
@@ -73,8 +94,7 @@ export class MetadataEdits {
       const owners = settings.owners?.filter(declaredSplitOf).map(({ name }) => name) ?? []
       outcome = { before, after: split ?? '', owners }
       const after = overruleSplit(settings, split)
-      const error = findRejectedMetadata(settings.metadata, after.metadata, 'service')
-      if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+      rejectInvalid(settings.metadata, after.metadata, 'service')
       return after
     })
     if (outcome === undefined) throw serviceNotFound()

@@ -49,6 +49,7 @@ import { trackNameArrivals } from '../callers/name-arrivals.ts'
 import { NameUseReader } from '../callers/name-use-reader.ts'
 import { ChangeRisks } from '../risks/change-risks.ts'
 import { CallerQueries } from '../callers/caller-queries.ts'
+import type { Guard } from '../guard/guard.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
 export interface Queries {
@@ -98,6 +99,7 @@ interface QuerySources {
   readonly configs: ConfigStore
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
+  readonly guard: Guard
   readonly anonymousAccess: AnonymousAccess
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined

@@ -34,6 +34,8 @@ import { warnOfTransfers } from './transfer-warnings.ts'
 import type { ImportBudget } from '../../core/dns/stored/import-budget.ts'
 import { checkNewAlias, warnOfAlias, type AliasGuardDeps } from './alias-guards.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
+import type { Guard } from '../guard/guard.ts'
+import { throwIfRefused } from '../../core/risks/refusal.ts'
 
 /** The number of changes that an outcome lists. */
 const LISTED_MAX = 1_000
@@ -57,7 +59,7 @@ export interface ImportOutcome extends RecordOutcome {
 
 export interface WriteOptions {
   readonly isDryRun?: boolean | undefined
-  /** Computes the risks of a permitted draft, before and outside its write. */
+  /** Judges a permitted draft. Absent for a change that the guard does not cover. */
   readonly assess?: ((draft: RecordDraft) => Promise<RiskReport>) | undefined
 }
 
@@ -81,8 +83,14 @@ export interface ZoneRequest extends ZoneFields, WriteOptions {
   readonly nameServers?: readonly string[] | undefined
 }
 
+interface Plan {
+  readonly draft: RecordDraft
+  readonly steps: readonly PlanStep[]
+  readonly summary: RecordOutcome
+}
+
 interface PlanHooks {
-  /** Runs before the plan is made, except in a dry run. */
+  /** Runs once the guard has let the change pass. The plan is then made again. */
   readonly prepare?: () => Promise<void>
   /** Runs before each name is written. */
   readonly checkName?: (draft: RecordDraft, name: string) => void
@@ -92,6 +100,7 @@ interface RecordChangesDeps extends AliasGuardDeps {
   readonly store: RecordStore
   readonly writer: RecordWriter
   readonly lock: RecordLock
+  readonly guard: Guard
   readonly keys: Pick<ZoneKeys, 'leaveZone' | 'hasKeyFor'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
@@ -236,8 +245,9 @@ export class RecordChanges {
       draft.putZone(apex, undefined)
       return draft
     }
-    // The keys go first, so that no update changes the zone after the plan is made.
-    return this.#writePlan(grant, options, plan(), { prepare: () => keys.leaveZone(grant, apex) })
+    // The keys go first, so that no update changes the zone after the final plan is made.
+    const prepare = (): Promise<void> => keys.leaveZone(grant, apex)
+    return this.#writePlan(grant, options, plan, { prepare })
   }
 
   /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */
@@ -262,7 +272,7 @@ export class RecordChanges {
       imported = new Set(content.zones.keys())
       return draft
     }
-    const outcome = await this.#writePlan(grant, request, plan(), {
+    const outcome = await this.#writePlan(grant, request, plan, {
       checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
     })
     return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
@@ -282,24 +292,36 @@ export class RecordChanges {
     decide: () => RecordDraft,
     options: Parameters<RecordWriter['write']>[2],
   ): Promise<RecordOutcome> {
-    const { writer, lock, durable, clock } = this.#deps
+    const { writer, lock, durable, guard, clock } = this.#deps
     lock.check(grant)
-    const planned =
-      isDryRun === true ? decide() : assess && (await durable.afterSync(grant, decide))
-    if (planned !== undefined) writer.check(grant, planned)
-    const report = planned && (await assess?.(planned))
-    const draft = planned && isDryRun ? planned : await writer.write(grant, decide, options)
-    return { ...(await runSliced(clock, summarize(this.#deps, draft, []))), report }
+    const describe = async (draft: RecordDraft, report?: RiskReport): Promise<RecordOutcome> => {
+      return { ...(await runSliced(clock, summarize(this.#deps, draft, []))), report }
+    }
+    const plan = (): RecordDraft => {
+      const draft = decide()
+      writer.check(grant, draft)
+      return draft
+    }
+    if (isDryRun === true) {
+      const draft = plan()
+      return describe(draft, await assess?.(draft))
+    }
+    if (assess === undefined) return describe(await writer.write(grant, decide, options))
+    await durable.afterSync(grant, () => undefined)
+    return guard.run(grant, async () => {
+      const report = throwIfRefused(await assess(plan()))
+      return { write: async (own) => describe(await writer.write(own, decide, options), report) }
+    })
   }
 
   /** A plan takes much memory, so a member makes one at a time. */
   async #writePlan(
     grant: Grant<WriteRecords | AdminAction>,
     { isDryRun, assess }: WriteOptions,
-    plan: Generator<undefined, RecordDraft>,
+    plan: () => Generator<undefined, RecordDraft>,
     { prepare, checkName }: PlanHooks,
   ): Promise<RecordOutcome> {
-    const { writer, lock, durable, clock } = this.#deps
+    const { writer, lock, durable, guard } = this.#deps
     lock.check(grant)
     if (this.#isPlanning) {
       throw new CairnError('overloaded', 'another import or deletion of a zone is running')
@@ -307,18 +329,38 @@ export class RecordChanges {
     this.#isPlanning = true
     try {
       await durable.afterSync(grant, () => undefined)
-      if (isDryRun !== true) await prepare?.()
-      const draft = await runSliced(clock, plan)
-      writer.check(grant, draft)
-      const steps: PlanStep[] = []
-      const summary = await runSliced(clock, summarize(this.#deps, draft, steps))
-      const outcome = { ...summary, report: await assess?.(draft) }
-      if (isDryRun === true) return outcome
-      await writer.writeSteps(grant, steps, (name) => checkName?.(draft, name))
-      return outcome
+      const planned = await this.#makePlan(grant, plan())
+      const { draft, summary } = planned
+      if (isDryRun === true) return { ...summary, report: await assess?.(draft) }
+      const write = async (own: typeof grant, report?: RiskReport): Promise<RecordOutcome> => {
+        await prepare?.()
+        const final = prepare === undefined ? planned : await this.#makePlan(grant, plan())
+        await writer.writeSteps(own, final.steps, (name) => checkName?.(final.draft, name))
+        return { ...final.summary, report }
+      }
+      if (assess === undefined) return await write(grant)
+      // A long plan can take minutes to write, and no drain may wait for that. So it is judged like
+      // any change, but written outside the guard's queue.
+      if (planned.steps.length >= CHANGES_PER_WRITE_MAX)
+        return await write(grant, throwIfRefused(await assess(draft)))
+      return await guard.run(grant, async () => {
+        const report = throwIfRefused(await assess(draft))
+        return { write: (own) => write(own, report) }
+      })
     } finally {
       this.#isPlanning = false
     }
+  }
+
+  async #makePlan(
+    grant: Grant<WriteRecords | AdminAction>,
+    plan: Generator<undefined, RecordDraft>,
+  ): Promise<Plan> {
+    const { writer, clock } = this.#deps
+    const draft = await runSliced(clock, plan)
+    writer.check(grant, draft)
+    const steps: PlanStep[] = []
+    return { draft, steps, summary: await runSliced(clock, summarize(this.#deps, draft, steps)) }
   }
 }
 

@@ -108,7 +108,9 @@ export class RecordWriter {
         const isNear = steps[Math.min(from + CHANGES_PER_WRITE_MAX, steps.length) - 1]?.kind
         if (isNear === 'zone') decide()
         const zone = auditOf(steps.slice(from, to))
-        await this.write(grant, decide, zone && { zone })
+        // A plan that has begun cannot be judged again, so only its first write is conditional.
+        const own = from === 0 ? grant : grant.onCondition(undefined)
+        await this.write(own, decide, zone && { zone })
         from = to
       }
     } catch (error) {

@@ -1,4 +1,3 @@
-import { isPublishableHost } from '../../core/dns/compile/address.ts'
 import { looksLikeHashLabel, type LabelAliases } from '../../core/dns/labels.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { parentOf } from '../../core/dns/stored/names.ts'
@@ -8,7 +7,7 @@ import type { UsedName } from '../../core/dns/callers/name-use.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
-import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { listAffectedNames } from '../../core/risks/affected-names.ts'
 import type { ClientKind } from '../../core/risks/client-kinds.ts'
 import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
@@ -17,9 +16,11 @@ import type { Risk, RiskReport } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
 import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
-import { applyIntent, compareServices } from '../../core/routing/impact.ts'
+import { applyIntent, isInService } from '../../core/routing/impact.ts'
+import { compareServices } from '../../core/risks/service-impact.ts'
+import type { GuardRequest } from '../../core/risks/exceptions.ts'
 import { canonicalHost } from '../../kernel/address.ts'
-import type { Action, AdminAction, ListNamespaces, WriteRecords } from '../auth/actions.ts'
+import type { Action, AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { EnginePorts } from '../ports.ts'
@@ -32,7 +33,9 @@ import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.
 import { UpstreamFacts } from './upstream-facts.ts'
 
 interface Deps
-  extends RiskReporterDeps, Pick<EnginePorts, 'upstream' | 'hasTransfers' | 'listSecondaries'> {
+  extends
+    RiskReporterDeps,
+    Pick<EnginePorts, 'upstream' | 'hasTransfers' | 'listSecondaries' | 'zones'> {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
@@ -41,13 +44,10 @@ interface Deps
   readonly answers: AnswerPolicy
 }
 
-/** The kinds of risk that a new instance can cause by passing its check. */
-const LATER_KINDS: ReadonlySet<Risk['kind']> = new Set([
-  'alias_without_target',
-  'alias_loop',
-  'address_lost',
-  'target_hidden',
-])
+/** One change for whose risks a caller asks, and may ask again after a conflict. */
+export interface RiskQuery extends GuardRequest {
+  readonly upstream: UpstreamFacts
+}
 
 interface Change {
   readonly draft?: RecordDraft
@@ -67,7 +67,8 @@ interface Findings extends Pick<Comparison, 'before' | 'after'> {
  * 1. `#find` lists the names that the change can affect, and compares each before and after it
  *    (`compareName`). It sets aside a name whose result depends on an upstream server.
  * 2. `#decide` asks the upstream servers, and compares those names again.
- * 3. `#report` finds out which of the deleted names are in use, and what the user may see.
+ * 3. `#report` finds out which of the deleted names are in use, which risks refuse the change, and
+ *    what the user may see.
  */
 export class ChangeRisks {
   readonly #deps: Deps
@@ -78,27 +79,27 @@ export class ChangeRisks {
     this.#scans = new ScanQueue(deps.clock)
   }
 
-  /**
-   * The caller must have authorized each service. `settled` is the same change after the pending
-   * instances have passed their checks.
-   */
+  /** `isBulk` is false only for the few records that a person has typed (see `UpstreamFacts`). */
+  createQuery(request: GuardRequest, isBulk: boolean = true): RiskQuery {
+    return { ...request, upstream: new UpstreamFacts(isBulk) }
+  }
+
+  /** The caller must have authorized each service. */
   async ofServices(
     grant: Grant<Action>,
+    query: RiskQuery,
     services: readonly ServiceChange[],
-    settled?: readonly ServiceChange[],
   ): Promise<RiskReport> {
-    const facts = new UpstreamFacts(true)
-    const found = await this.#queue(grant, { services }, facts)
-    const later = settled && (await this.#queue(grant, { services: settled }, facts))
+    const found = await this.#queue(grant, { services }, query.upstream)
     const mayChange = services.every(({ ref }) => grant.toWrite(ref) !== undefined)
-    await this.#decide(grant, later ? [found, later] : [found], facts, mayChange)
-    const risks = later ? markTemporary(found.risks, later.risks) : found.risks
-    return this.#report(grant, { ...found, risks }, facts)
+    await this.#decide(grant, found, query.upstream, mayChange)
+    return this.#report(grant, query, found)
   }
 
   /** Edits the instances on a host, in all services that the caller may write. */
   async ofHost(
-    grant: Grant<ListNamespaces>,
+    grant: Grant<Action>,
+    query: RiskQuery,
     host: string,
     change: (instance: Instance) => Instance,
   ): Promise<RiskReport> {
@@ -106,7 +107,7 @@ export class ChangeRisks {
     const isOnHost = (one: Instance): boolean => canonicalHostOf(one) === address
     const edit = (one: Instance): Instance => (isOnHost(one) ? change(one) : one)
     const services: ServiceChange[] = []
-    const { clock, localNames, registry } = this.#deps
+    const { clock, localNames, registry, zones } = this.#deps
     function* collect(): Generator<undefined, void> {
       for (const ref of localNames.listServicesAt(address)) {
         const service = grant.toWrite(ref) && findService(registry.snapshot, ref)
@@ -114,12 +115,15 @@ export class ChangeRisks {
         yield undefined
       }
     }
+    // The services at an address are those of the DNS table, which may lag behind the registry.
+    await zones.whenPublished?.('all')
     await this.#scans.enqueue(grant.client, () => runSliced(clock, collect()))
-    return this.ofServices(grant, services)
+    return this.ofServices(grant, query, services)
   }
 
   async ofNamespaceAlias(
     grant: Grant<AdminAction>,
+    query: RiskQuery,
     id: NamespaceId,
     alias: string | undefined,
   ): Promise<RiskReport> {
@@ -129,28 +133,27 @@ export class ChangeRisks {
       Array.from(group.services.values(), (after) => ({ ref: after.ref, after })),
     )
     const labelAliases = namespaces.aliases.labelsWith(id, alias)
-    const facts = new UpstreamFacts(true)
-    const found = await this.#queue(grant, { services, labelAliases }, facts)
-    await this.#decide(grant, [found], facts, true)
-    return this.#report(grant, found, facts)
+    const found = await this.#queue(grant, { services, labelAliases }, query.upstream)
+    await this.#decide(grant, found, query.upstream, true)
+    return this.#report(grant, query, found)
   }
 
   /** The caller must be permitted to write the draft. */
   async ofRecords(
     grant: Grant<WriteRecords | AdminAction>,
+    query: RiskQuery,
     draft: RecordDraft,
-    { asksUpstream, isBulk }: Readonly<Record<'asksUpstream' | 'isBulk', boolean>>,
+    asksUpstream: boolean,
   ): Promise<RiskReport> {
-    const facts = new UpstreamFacts(isBulk)
-    const found = await runSliced(this.#deps.clock, this.#find({ draft }, facts))
-    await this.#decide(grant, [found], facts, asksUpstream)
-    return this.#report(grant, found, facts)
+    const found = await runSliced(this.#deps.clock, this.#find({ draft }, query.upstream))
+    await this.#decide(grant, found, query.upstream, asksUpstream)
+    return this.#report(grant, query, found)
   }
 
   /** Adds the risks of the names that depend on the upstream servers. */
   async #decide(
     grant: Grant<Action>,
-    all: readonly Findings[],
+    found: Findings,
     facts: UpstreamFacts,
     asksUpstream: boolean,
   ): Promise<void> {
@@ -158,12 +161,10 @@ export class ChangeRisks {
     // Behind a proxy that is not configured, an unauthenticated client appears to be local.
     if (asksUpstream && upstream && !grant.isUnprivileged)
       await facts.ask(upstream, clock, grant.address)
-    for (const found of all) {
-      const compare = (name: string): readonly Risk[] =>
-        this.#compare(name, found, (outside) => facts.find(outside))
-      const decided = await runSliced(clock, mapInSteps(found.undecided, compare))
-      for (const risks of decided) found.risks.push(...risks)
-    }
+    const compare = (name: string): readonly Risk[] =>
+      this.#compare(name, found, (outside) => facts.find(outside))
+    const decided = await runSliced(clock, mapInSteps(found.undecided, compare))
+    for (const risks of decided) found.risks.push(...risks)
   }
 
   #queue(grant: Grant<Action>, change: Change, facts: UpstreamFacts): Promise<Findings> {
@@ -238,11 +239,12 @@ export class ChangeRisks {
       const hasName = holder.kind === 'service' && holder.service === before
       return [{ kind: 'has_subscribers', name: hasName ? name : localNames.hashNameOf(ref) }]
     }
-    const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
+    const context = { now: clock.wall(), policy: answers }
     const onCanary = compareServices(before, after, context).sitesAtRisk.filter(
       ({ reason }) => reason === 'site_on_canary',
     )
     return [
+      ...(removesPrimary(before, after) ? [{ kind: 'primary_removed', name } as const] : []),
       ...findEmptyShares(before, after).map(({ selector, percent }): Risk => {
         return { kind: 'empty_share', name, selector, percent }
       }),
@@ -271,7 +273,8 @@ export class ChangeRisks {
     })
   }
 
-  async #report(grant: Grant<Action>, found: Findings, facts: UpstreamFacts): Promise<RiskReport> {
+  async #report(grant: Grant<Action>, query: RiskQuery, found: Findings): Promise<RiskReport> {
+    const facts = query.upstream
     const subjectOf = (name: string): UsedName => {
       if (found.before.sourceOf(name).kind !== 'generated') return this.#findLongName(name) ?? name
       const answers = [found.before, found.after].map((view) => view.lookup(name))
@@ -279,7 +282,7 @@ export class ChangeRisks {
       return answer === undefined ? name : { ref: answer.service.ref, label: answer.extraName }
     }
     return {
-      ...(await reportRisks(this.#deps, grant, { ...found, subjectOf })),
+      ...(await reportRisks(this.#deps, grant, query, { ...found, subjectOf })),
       uncheckedNames: facts.uncheckedCount,
       uncheckedZones: facts.unansweredZones.map(withoutDot),
     }
@@ -287,16 +290,14 @@ export class ChangeRisks {
 }
 
 /**
- * Marks the risks of the names that have none once pending instances pass their checks. Adds the
- * risks that arise only once those instances answer, such as a host name that leads nowhere.
+ * Returns true if a change removes the address of a primary that is in service. The name need not
+ * lose its last instance by that, because its route may fall back to the replicas.
  */
-function markTemporary(now: readonly Risk[], later: readonly Risk[]): Risk[] {
-  const lasting = new Set(later.map(({ name }) => name))
-  const known = new Set(now.map(({ kind, name }) => `${kind} ${name}`))
-  return [
-    ...Array.from(now, (risk): Risk =>
-      lasting.has(risk.name) ? risk : { ...risk, isTemporary: true },
-    ),
-    ...later.filter(({ kind, name }) => LATER_KINDS.has(kind) && !known.has(`${kind} ${name}`)),
-  ]
+function removesPrimary(before: RegistryService, after: RegistryService): boolean {
+  return before.instances.list.some(
+    (instance) =>
+      before.roles?.get(instance.key) === 'primary' &&
+      isInService(instance) &&
+      after.instances.atAddress(instance).length === 0,
+  )
 }

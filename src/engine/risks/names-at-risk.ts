@@ -1,7 +1,7 @@
-import { isPublishableHost } from '../../core/dns/compile/address.ts'
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
-import { findNamesAtRisk, type IntendedChange, type Impact } from '../../core/routing/impact.ts'
+import { compareServices, type Impact } from '../../core/risks/service-impact.ts'
+import { applyIntent, type IntendedChange } from '../../core/routing/impact.ts'
 import type { EngineClock } from '../ports.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
@@ -20,8 +20,9 @@ export function listNamesAtRisk(
   service: RegistryService,
   change: IntendedChange,
 ): Impact<string> {
-  const context = { now: clock.wall(), policy: answers, isPublishable: isPublishableHost }
-  const { namesAtRisk, namesOnZeroShare, sitesAtRisk } = findNamesAtRisk(service, change, context)
+  const context = { now: clock.wall(), policy: answers }
+  const after = applyIntent(service, change)
+  const { namesAtRisk, namesOnZeroShare, sitesAtRisk } = compareServices(service, after, context)
   const nameOf = (label: string | undefined): string => {
     return label === undefined
       ? serviceQueries.describe(service).dns

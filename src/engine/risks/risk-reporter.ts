@@ -2,11 +2,13 @@
  * Turns the risks that a comparison has found into the report that a user gets.
  *
  * The comparison knows neither who uses a name nor who is asking. So this file first drops the
- * deletions that harm nobody, and then hides the names that the user may not read.
+ * deletions that harm nobody. It then decides which risks refuse the change, and finally hides the
+ * names that the user may not read. A hidden risk refuses like any other.
  */
 import { formatCaller, type NameUse, type UsedName } from '../../core/dns/callers/name-use.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import type { NameView } from '../../core/risks/name-view.ts'
+import { findException, isDeletion, type GuardRequest } from '../../core/risks/exceptions.ts'
+import { findRiskFacts, type NameViews } from '../../core/risks/risk-facts.ts'
 import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -32,88 +34,128 @@ export interface RiskReporterDeps {
 }
 
 /** The risks of a change, with final dots, and the names as they are before and after it. */
-export interface FoundRisks {
+export interface FoundRisks extends NameViews {
   readonly risks: readonly Risk[]
-  readonly before: NameView
-  readonly after: NameView
   /** Returns the service or the record to which a name's lookups and permissions belong. */
   readonly subjectOf: (name: string) => UsedName
 }
 
 type Report = Omit<RiskReport, 'uncheckedNames' | 'uncheckedZones'>
 
-/** A risk, with the use of its name if the risk depends on that. */
-type JudgedRisk = readonly [risk: Risk, use: NameUse | undefined]
-
 export async function reportRisks(
   deps: RiskReporterDeps,
   grant: Grant<Action>,
+  request: GuardRequest,
   found: FoundRisks,
 ): Promise<Report> {
   const { clock, nameUses } = deps
-  const deletions = found.risks.filter(dependsOnUse)
+  const deletions = found.risks.filter(({ kind }) => isDeletion(kind))
   const subjects = await runSliced(
     clock,
     mapInSteps(deletions, ({ name }) => found.subjectOf(name)),
   )
   const observed = subjects.length === 0 ? undefined : await nameUses.read(grant, subjects)
-  const uses = (observed?.uses ?? []).values()
-  const judged = found.risks.map((risk): JudgedRisk => [
-    risk,
-    dependsOnUse(risk) ? uses.next().value : undefined,
-  ])
-  const report = await runSliced(clock, listRisks(grant, found, judged, observed?.unknownReason))
+  const uses = new Map(deletions.map((risk, i) => [risk, observed?.uses[i]]))
+  const builder = new ReportBuilder(grant, request, found)
+  await runSliced(clock, sortRisks(builder, found, uses, observed?.unknownReason))
+  const report = builder.finish()
   return { ...report, risks: await withSubscribers(deps, found, report.risks) }
 }
 
-/** Returns true for a deletion, which is a risk only if somebody uses what is deleted. */
-function dependsOnUse({ kind }: Risk): boolean {
-  return kind === 'name_in_use' || kind === 'has_subscribers'
-}
-
 /**
- * Sorts each risk into one of four groups: no risk, because nobody uses the name; a deletion of a
- * name whose use is unknown; a risk that is listed; and one that is only counted.
+ * Sorts each risk into one of three groups: no risk, because nobody uses the name; a deletion of a
+ * name whose use is unknown; and a real risk.
  */
-function* listRisks(
-  grant: Grant<Action>,
-  found: FoundRisks,
-  judged: readonly JudgedRisk[],
+function* sortRisks(
+  builder: ReportBuilder,
+  { risks }: FoundRisks,
+  uses: ReadonlyMap<Risk, NameUse | undefined>,
   unknownReason: string | undefined,
-): Generator<undefined, Report> {
-  const risks: Risk[] = []
-  const unknownUses: UnknownUse[] = []
-  const counts = { unlistedRisks: 0, unobservedNames: 0 }
-  let temporary = 0
+): Generator<undefined, void> {
   const deletedServices = new Set(
-    judged.flatMap(([{ kind, name }]) => (kind === 'has_subscribers' ? name : [])),
+    risks.flatMap(({ kind, name }) => (kind === 'has_subscribers' ? name : [])),
   )
-  for (const [risk, use] of judged) {
+  for (const risk of risks) {
     yield undefined
+    const use = uses.get(risk)
     if (risk.kind === 'has_subscribers' && use?.isSubscribed !== true) continue
-    if (risk.kind === 'name_in_use' && use?.isAsked !== true) {
-      // A deleted service with a subscriber is known to be in use, and has a risk that says so. A
-      // service that only loses a name, as with its namespace's alias, has no such risk.
-      const hasOtherRisk = use?.isSubscribed === true && deletedServices.has(risk.name)
-      if (unknownReason === undefined || hasOtherRisk) continue
-      counts.unobservedNames++
-      if (unknownUses.length < LISTED_MAX && mayRead(grant, found, risk.name))
-        unknownUses.push({ name: withoutDot(risk.name), reason: unknownReason })
+    if (risk.kind !== 'name_in_use' || use?.isAsked === true) {
+      builder.addRisk(risk, use)
       continue
     }
-    // A command asks a question about each new zone, so those risks are always listed.
-    const isFull = risks.length >= LISTED_MAX && risk.kind !== 'hides_domain'
-    if (!isFull && mayRead(grant, found, risk.name)) risks.push(toListed(grant, found, risk, use))
-    else {
-      counts.unlistedRisks++
-      if (risk.isTemporary) temporary++
+    // A deleted service with a subscriber is known to be in use, and has a risk that says so. A
+    // service that only loses a name, as with its namespace's alias, has no such risk.
+    const hasOtherRisk = use?.isSubscribed === true && deletedServices.has(risk.name)
+    if (unknownReason !== undefined && !hasOtherRisk)
+      builder.addUnknownUse(risk.name, unknownReason)
+  }
+}
+
+/** Collects a report. It lists what the user may read, as far as there is room, and counts the rest. */
+class ReportBuilder {
+  readonly #grant: Grant<Action>
+  readonly #request: GuardRequest
+  readonly #found: FoundRisks
+  /** Kept apart, so that a thousand warnings cannot crowd out the reason for a refusal. */
+  readonly #refusing: Risk[] = []
+  readonly #warnings: Risk[] = []
+  readonly #unknownUses: UnknownUse[] = []
+  readonly #unusedAccepts: Set<string>
+  readonly #counts = { risks: 0, unknownUses: 0, refusals: 0 }
+
+  constructor(grant: Grant<Action>, request: GuardRequest, found: FoundRisks) {
+    this.#grant = grant
+    this.#request = request
+    this.#found = found
+    this.#unusedAccepts = new Set(request.accepted)
+  }
+
+  addRisk(risk: Risk, use: NameUse | undefined): void {
+    const isReadable = mayRead(this.#grant, this.#found, risk.name)
+    const refuses = !this.#accepts(risk.name, isReadable) && !this.#isExcepted(risk)
+    this.#counts.risks++
+    if (refuses) this.#counts.refusals++
+    const list = refuses ? this.#refusing : this.#warnings
+    if (!isReadable || list.length === LISTED_MAX) return
+    list.push({ ...toListed(this.#grant, this.#found, risk, use), refuses: refuses || undefined })
+  }
+
+  addUnknownUse(name: string, reason: string): void {
+    const isReadable = mayRead(this.#grant, this.#found, name)
+    const refuses = !this.#accepts(name, isReadable) && this.#request.isStrict
+    this.#counts.unknownUses++
+    if (refuses) this.#counts.refusals++
+    if (!isReadable || this.#unknownUses.length === LISTED_MAX) return
+    this.#unknownUses.push({ name: withoutDot(name), reason, refuses: refuses || undefined })
+  }
+
+  finish(): Report {
+    const counts = this.#counts
+    const risks = [...this.#refusing, ...this.#warnings].slice(0, LISTED_MAX)
+    const listedRefusals = [...risks, ...this.#unknownUses].filter(({ refuses }) => refuses).length
+    return {
+      isRefused: counts.refusals > 0,
+      risks,
+      unlistedRisks: counts.risks - risks.length,
+      unobservedNames: counts.unknownUses,
+      unknownUses: this.#unknownUses.length > 0 ? this.#unknownUses : undefined,
+      unlistedRefusals: counts.refusals - listedRefusals || undefined,
+      unusedAccepts: this.#unusedAccepts.size > 0 ? [...this.#unusedAccepts] : undefined,
     }
   }
-  return {
-    risks,
-    ...counts,
-    ...(unknownUses.length > 0 && { unknownUses }),
-    unlistedTemporaryRisks: temporary || undefined,
+
+  /** Nobody can accept a name that they may not read, or they could probe for such names. */
+  #accepts(name: string, isReadable: boolean): boolean {
+    const spelling = withoutDot(name).toLowerCase()
+    const isNamed = isReadable && this.#request.accepted.has(spelling)
+    if (isNamed) this.#unusedAccepts.delete(spelling)
+    return isNamed || this.#request.acceptsAll
+  }
+
+  #isExcepted(risk: Risk): boolean {
+    const { kind, isStrict } = this.#request
+    if (isStrict) return false
+    return findException(risk.kind, kind, findRiskFacts(risk, kind, this.#found)) !== undefined
   }
 }
 

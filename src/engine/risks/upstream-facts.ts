@@ -22,7 +22,10 @@ const FURTHER_TYPES: Readonly<Record<UpstreamRole, readonly number[]>> = {
 }
 const PRIVATE = { blocksPrivateReverse: true, blocksSingleLabels: true }
 
-/** Collects the outside names that one change depends on, and then asks about a few of them. */
+/**
+ * Collects the outside names that one change depends on, and then asks about a few of them. It asks
+ * about each name once, however often the change is judged.
+ */
 export class UpstreamFacts {
   readonly #wanted = new Map<string, UpstreamRole>()
   readonly #facts = new Map<string, UpstreamFact>()
@@ -85,7 +88,8 @@ export class UpstreamFacts {
       if (role === 'target' && others.includes('unknown')) return 'unknown'
       return [...new Set([first, ...others].flatMap((it) => (typeof it === 'string' ? [] : it)))]
     }
-    await Promise.all(this.#chosen.map(async (name) => this.#facts.set(name, await learn(name))))
+    const unasked = this.#chosen.filter((name) => !this.#facts.has(name))
+    await Promise.all(unasked.map(async (name) => this.#facts.set(name, await learn(name))))
     timer[Symbol.dispose]()
   }
 }

@@ -29,6 +29,8 @@ export interface GroupCommitDeps {
   readonly clock: Pick<EngineClock, 'after'>
   readonly rng: Rng
   readonly commit: (write: StoreWrite, writer: Writer) => Promise<CommitOutcome>
+  /** The number of entries that `commit` adds to a write. */
+  readonly reservedEntries?: number
 }
 
 /**
@@ -65,7 +67,7 @@ export class GroupCommit {
     const queue = this.#queue
     this.#queue = []
     this.#timer?.[Symbol.dispose]()
-    let group = new WriteGroup()
+    let group = new WriteGroup(this.#deps.reservedEntries)
     let members: QueuedWrite[] = []
     for (const queued of queue) {
       if (queued.writer.isStale) {
@@ -74,7 +76,7 @@ export class GroupCommit {
       }
       if (!group.accepts(queued.write)) {
         void this.#send(group, members)
-        group = new WriteGroup()
+        group = new WriteGroup(this.#deps.reservedEntries)
         members = []
       }
       group.add(queued.write)

@@ -27,6 +27,7 @@ import { ReadBarrier } from './read-barrier.ts'
 import { UnreadableEntries } from './unreadable-entries.ts'
 import { WriteQueues } from './write-queues.ts'
 import { REQUEST_WAIT_MAX_MS } from '../../core/cluster/timing.ts'
+import { WriteCondition } from './write-condition.ts'
 
 /**
  * The store entries that an operation has decided to write, and the result to return once they are
@@ -58,6 +59,8 @@ export interface WriteContext {
   readonly address?: string
   /** The client's account. */
   readonly account?: AccountName
+  /** Set if the write rests on a judgement of other entries than those that it changes. */
+  readonly condition?: WriteCondition | undefined
 }
 
 /**
@@ -219,6 +222,20 @@ export class StoreClient implements Disposable {
    */
   contextFor(key: string): WriteContext | undefined {
     return this.#contexts.get(key)
+  }
+
+  /**
+   * Returns the condition that no other member has written `key` from now on. Returns undefined on
+   * a standalone server, which has no other members.
+   */
+  createCondition(key: string): WriteCondition | undefined {
+    if (this.#groups === undefined) return undefined
+    return new WriteCondition(key, {
+      ...this.#deps,
+      commit: (write, writer) => this.#commit(write, writer),
+      revisionOf: (other) => this.#revisionOf(other),
+      until: (isDone) => this.#until(isDone),
+    })
   }
 
   /** Registers a consumer of entries. Call it before `start`. */
@@ -407,7 +424,8 @@ export class StoreClient implements Disposable {
           continue
         }
         const write = this.#writeOf(decision)
-        const written = await (this.#groups?.commit(write, writer) ?? this.#commit(write, writer))
+        const groups = context.condition ?? this.#groups
+        const written = await (groups?.commit(write, writer) ?? this.#commit(write, writer))
         if (written !== 'conflict') {
           if (await this.#until(() => this.#applied >= written.revision)) return decision.outcome
           const message = 'the change was stored, but this member has not applied it yet'

@@ -1,7 +1,6 @@
 import type { EngineClock } from '../ports.ts'
-import { yieldToEventLoop } from './time-slicer.ts'
+import { SLICE_MS, yieldToEventLoop } from './time-slicer.ts'
 
-const SLICE_MS = 4
 /** Reading the clock costs more than many a step. */
 const STEPS_PER_READING = 16
 const SORTED_AT_ONCE = 128

@@ -36,3 +36,19 @@ export class TimeSlicer {
 export function yieldToEventLoop(clock: Pick<EngineClock, 'after'>): Promise<void> {
   return new Promise((resolve) => clock.after(millis(0), resolve))
 }
+
+/** How long a task may keep the event loop before other work gets a turn. */
+export const SLICE_MS = 4
+
+/**
+ * Returns a function to await between the steps of a long task whose steps differ much in length.
+ * It lets other work run if the task has had its slice of time.
+ */
+export function createPacer(clock: Pick<EngineClock, 'now' | 'after'>): () => Promise<void> {
+  let resumedAt = clock.now()
+  return async () => {
+    if (Math.abs(clock.now() - resumedAt) < SLICE_MS) return
+    await yieldToEventLoop(clock)
+    resumedAt = clock.now()
+  }
+}

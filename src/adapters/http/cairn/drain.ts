@@ -2,8 +2,8 @@ import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../..
 import { optionalParam, type RequestParams, booleanParam } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
-import { parseOwner } from '../../../core/registry/owners.ts'
-import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
+import { OWNER_KEY, parseOwner } from '../../../core/registry/owners.ts'
+import type { AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
@@ -15,6 +15,11 @@ import {
 import { isoDate, jsonReply } from './json-replies.ts'
 import { hasSameDrains, type DrainRequest } from '../../../core/registry/drain-reasons.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
+import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
+import { parseOptional } from './records.ts'
+import { disable, undrain } from '../../../core/routing/impact.ts'
+import type { WriteService } from '../../../engine/auth/actions.ts'
+import type { Grant } from '../../../engine/auth/authorizer.ts'
 
 /** The outcome to report for several instances at one address is the first that occurs. */
 const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
@@ -23,72 +28,149 @@ const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
  * Returns the endpoints that start and cancel draining an instance, which takes it out of DNS
  * answers. The instance is identified by Nacos parameters such as `serviceName`, `ip` and `port`.
  */
-export function drainEndpoints({ naming, audit, clock }: HttpDeps): readonly AnyEndpoint[] {
-  const begin = apiEndpoint({
+export function drainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
+  return [beginEndpoint(deps), endEndpoint(deps)]
+}
+
+type DrainParams = InstanceAddress & DrainRequest
+
+function beginEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { naming, guardedChanges } = deps
+  return guardedEndpoint(deps, {
     route: 'POST /instance/drain',
-    parse: ({ params }) => parseDrainRequest(params),
+    parse: (http) => ({
+      ...parseDrainRequest(http.params),
+      needsReplacement: booleanParam(http.params, 'ifReplaced', false),
+      isByOwnUnit: parseOptional(http.params, 'ownUnit', () =>
+        booleanParam(http.params, 'ownUnit', false),
+      ),
+      begin: parseGuard(http),
+    }),
     access: writesService,
-    handle: (address, grant) =>
-      naming.withTargets(grant, [address], async (service) => {
-        const instances = requireInstances(service, address)
-        const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
-        const isClusterOnly = inAllClusters.length > instances.length || undefined
-        const options = { owner: address.owner, isClusterOnly, coversNacos: address.coversNacos }
-        const drains: Drain[] = []
-        for (const instance of instances) {
-          const pending = naming.drain(grant, instance.key, options)
-          const subject = instanceAuditName(address.ref, instance)
-          const drain = await audit.log(grant, 'instance_drained', subject, pending)
-          if (drain !== undefined) drains.push(drain)
-        }
-        const [last] = drains.toSorted((a, b) => b.clearAt - a.clearAt)
-        if (last === undefined) throw instanceNotFound(address)
-        return jsonReply({
-          ...instanceIdentityToJson(address.ref, instances[0]),
-          ...drainToJson(last),
-          clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-          changed: haveChanged(instances, naming.find(grant)),
-          nacos:
-            address.coversNacos && instances.every(({ copiedFrom }) => copiedFrom === undefined),
-        })
-      }),
+    async handle({ needsReplacement, isByOwnUnit, begin, ...address }, grant) {
+      const select = (service: RegistryService | undefined): readonly [Instance, ...Instance[]] =>
+        requireInstances(service, address)
+      const write = (own: Grant<WriteService>): Promise<DrainResponse> => drain(deps, own, address)
+      if (needsReplacement) {
+        const outcome = await guardedChanges.drainIfReplaced(grant, address, select, write)
+        if (typeof outcome !== 'string') return jsonReply(outcome)
+        const identity = instanceIdentityToJson(address.ref, select(naming.find(grant))[0])
+        return jsonReply({ ...identity, drain: 'kept', changed: false, replacement: outcome })
+      }
+      const isWayOut = isByOwnUnit ?? hasUnitLabel(naming.find(grant), address)
+      const result = await guardedChanges.editService(
+        grant,
+        begin(isWayOut ? 'way_out' : 'drain_instance'),
+        {
+          addresses: [address],
+          intend(service) {
+            const instances = select(service)
+            return { edit: (one) => (instances.includes(one) ? disable(one) : one) }
+          },
+          write,
+        },
+      )
+      return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
+    },
   })
-  const cancel = apiEndpoint({
+}
+
+/**
+ * Returns true if a drain has the label of the unit that has registered the instance, which is the
+ * instance's address followed by the unit's name. The units of 0.11.0 send no `ownUnit`.
+ */
+function hasUnitLabel(service: RegistryService | undefined, address: DrainParams): boolean {
+  const { owner = '', ip } = address
+  const instances = service?.instances.atAddress(address) ?? []
+  return owner.startsWith(`${ip}/`) && instances.some((it) => it.metadata.get(OWNER_KEY) === owner)
+}
+
+async function drain(
+  { naming, audit, clock }: HttpDeps,
+  grant: Grant<WriteService>,
+  address: DrainParams,
+): Promise<DrainResponse> {
+  const service = naming.find(grant)
+  const instances = requireInstances(service, address)
+  const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
+  const isClusterOnly = inAllClusters.length > instances.length || undefined
+  const options = { owner: address.owner, isClusterOnly, coversNacos: address.coversNacos }
+  const drains: Drain[] = []
+  // The durable writes can fail, so they go first. Begun together, they share a transaction.
+  for (const kind of ['persistent', 'ephemeral']) {
+    const pending = instances
+      .filter((instance) => instance.kind === kind)
+      .map(async (instance) => {
+        const subject = instanceAuditName(address.ref, instance)
+        const begun = naming.drain(grant, instance.key, options)
+        return audit.log(grant, 'instance_drained', subject, begun)
+      })
+    drains.push(...(await Promise.all(pending)).filter((begun) => begun !== undefined))
+  }
+  const [last] = drains.toSorted((a, b) => b.clearAt - a.clearAt)
+  if (last === undefined) throw instanceNotFound(address)
+  return {
+    ...instanceIdentityToJson(address.ref, instances[0]),
+    ...drainToJson(last),
+    clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
+    changed: haveChanged(instances, naming.find(grant)),
+    nacos: address.coversNacos && instances.every(({ copiedFrom }) => copiedFrom === undefined),
+  }
+}
+
+function endEndpoint(deps: HttpDeps): AnyEndpoint {
+  return guardedEndpoint(deps, {
     route: 'DELETE /instance/drain',
-    parse: ({ params }) => parseDrainRequest(params),
+    parse: (http) => ({ ...parseDrainRequest(http.params), begin: parseGuard(http) }),
     access: writesService,
-    handle: (address, grant) =>
-      naming.withTargets(grant, [address], async (service) => {
-        const instances = requireInstances(service, address)
-        // A request that names the cluster or the drain's label can only mean that drain.
-        const isGeneral = (address.cluster ?? address.owner) === undefined
-        const kept = instances.filter(({ drain }) => isGeneral && drain?.isClusterOnly === true)
-        const outcomes = new Set<string>(kept.length > 0 ? ['kept'] : [])
-        for (const instance of instances) {
-          if (kept.includes(instance)) continue
-          const pending = naming.undrain(grant, instance.key, address.owner)
-          const subject = instanceAuditName(address.ref, instance)
-          outcomes.add(await audit.log(grant, 'instance_undrained', subject, pending))
-        }
-        const drain = UNDRAIN_OUTCOMES.find((outcome) => outcomes.has(outcome))
-        if (drain === undefined) throw instanceNotFound(address)
-        return jsonReply({
-          ...instanceIdentityToJson(address.ref, instances[0]),
-          drain,
-          changed: haveChanged(instances, naming.find(grant)),
-          keptClusters:
-            kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
-        })
-      }),
+    async handle({ begin, ...address }, grant) {
+      const result = await deps.guardedChanges.editService(grant, begin('way_out'), {
+        addresses: [address],
+        intend(service) {
+          const ending = requireInstances(service, address).filter((it) => !isKept(it, address))
+          return { edit: (one) => (ending.includes(one) ? undrain(one, address.owner) : one) }
+        },
+        write: (own) => endDrain(deps, own, address),
+      })
+      return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
+    },
   })
-  return [begin, cancel]
+}
+
+/** The drain of one cluster ends only by a request that names the cluster or the drain's label. */
+function isKept({ drain: begun }: Instance, { cluster, owner }: DrainParams): boolean {
+  return (cluster ?? owner) === undefined && begun?.isClusterOnly === true
+}
+
+async function endDrain(
+  { naming, audit }: HttpDeps,
+  grant: Grant<WriteService>,
+  address: DrainParams,
+): Promise<DrainResponse> {
+  const instances = requireInstances(naming.find(grant), address)
+  const kept = instances.filter((instance) => isKept(instance, address))
+  const outcomes = new Set<string>(kept.length > 0 ? ['kept'] : [])
+  for (const instance of instances) {
+    if (kept.includes(instance)) continue
+    const pending = naming.undrain(grant, instance.key, address.owner)
+    const subject = instanceAuditName(address.ref, instance)
+    outcomes.add(await audit.log(grant, 'instance_undrained', subject, pending))
+  }
+  const outcome = UNDRAIN_OUTCOMES.find((each) => outcomes.has(each))
+  if (outcome === undefined) throw instanceNotFound(address)
+  return {
+    ...instanceIdentityToJson(address.ref, instances[0]),
+    drain: outcome,
+    changed: haveChanged(instances, naming.find(grant)),
+    keptClusters: kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
+  }
 }
 
 function haveChanged(before: readonly Instance[], service: RegistryService | undefined): boolean {
   return before.some((one) => !hasSameDrains(one, service?.instances.get(one.key)))
 }
 
-function parseDrainRequest(params: RequestParams): InstanceAddress & DrainRequest {
+function parseDrainRequest(params: RequestParams): DrainParams {
   const owner = optionalParam(params, 'owner')
   const coversNacos = booleanParam(params, 'nacos', false) || undefined
   return {

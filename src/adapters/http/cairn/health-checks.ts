@@ -38,6 +38,11 @@ import { isoDate, jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint, guardToJson, parseRelease } from './guard.ts'
+import { setCheck, type CheckChange } from '../../../core/registry/checkers/check-updates.ts'
+import type { WriteService } from '../../../engine/auth/actions.ts'
+import type { Grant } from '../../../engine/auth/authorizer.ts'
+import type { ServiceEdit } from '../../../engine/changes/service-edit.ts'
 
 /** The default and maximum number of instances in a response of GET /service/checks. */
 const INSTANCES_MAX = 1_000
@@ -105,45 +110,77 @@ function serviceChecksEndpoint(deps: HttpDeps): AnyEndpoint {
 }
 
 function updateEndpoint(
-  { naming, audit }: HttpDeps,
+  deps: HttpDeps,
   method: 'PUT' | 'DELETE',
   parseInput: (params: RequestParams) => CheckRequest['input'],
 ): AnyEndpoint {
-  return apiEndpoint({
+  const { naming, guardedChanges } = deps
+  return guardedEndpoint(deps, {
     route: `${method} /service/check` as const,
-    parse: ({ params }) => ({
-      ref: parseServiceRef(params),
-      cluster: parseCluster(params),
-      isDryRun: booleanParam(params, 'dryRun', false),
-      input: parseInput(params),
-      check: parsePrecondition(params),
+    parse: (http) => ({
+      ref: parseServiceRef(http.params),
+      cluster: parseCluster(http.params),
+      isDryRun: booleanParam(http.params, 'dryRun', false),
+      input: parseInput(http.params),
+      check: parsePrecondition(http.params),
+      begin: parseRelease(http),
     }),
     access: writesService,
-    async handle({ ref, check, ...request }, grant) {
-      const { cluster } = request
+    async handle({ check, begin, cluster, input, isDryRun }, grant) {
       const checkUnchanged = (before: ServiceSettings): void => {
         const stored =
           cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
         check(checkSettingToJson(stored))
       }
-      const { isChanged, isPasswordChanged, checker } = await naming.services.setCheck(
-        grant,
-        request,
-        checkUnchanged,
-      )
-      if (isChanged && !request.isDryRun) {
-        const operation = checker === undefined ? 'check_removed' : 'check_set'
-        void audit.log(grant, operation, `${ref.namespace}/${ref.group}/${ref.name}`, 'done')
+      const edit: ServiceEdit<CheckUpdate> = {
+        password: passwordOf(input?.checker),
+        intend({ settings }) {
+          checkUnchanged(settings)
+          return { editSettings: (before) => setCheck(before, cluster, input).settings }
+        },
+        write: (own) => naming.services.setCheck(own, { cluster, input, isDryRun }, checkUnchanged),
       }
-      return jsonReply({
-        ...serviceToJson(ref),
-        cluster: request.cluster ?? null,
-        changed: isChanged,
-        passwordChanged: isPasswordChanged,
-        ...checkSettingToJson(checker),
-      })
+      if (isDryRun) {
+        const json = checkUpdateToJson(grant.action.service, cluster, await edit.write(grant))
+        const report = await guardedChanges.previewEdit(grant, begin('other'), edit)
+        return jsonReply({ ...json, ...guardToJson(deps, grant, { report }) })
+      }
+      const result = await guardedChanges.editService(grant, begin('other'), edit)
+      const json = reportCheckUpdate(deps, grant, cluster, result.outcome)
+      return jsonReply({ ...json, ...guardToJson(deps, grant, result) })
     },
   })
+}
+
+type CheckUpdate = CheckChange & { readonly isChanged: boolean }
+
+/** Logs the change of a check, and returns its part of the response. */
+export function reportCheckUpdate(
+  { audit }: HttpDeps,
+  grant: Grant<WriteService>,
+  cluster: CheckRequest['cluster'],
+  update: CheckUpdate,
+): CheckUpdateResponse {
+  const ref = grant.action.service
+  if (update.isChanged) {
+    const operation = update.checker === undefined ? 'check_removed' : 'check_set'
+    void audit.log(grant, operation, `${ref.namespace}/${ref.group}/${ref.name}`, 'done')
+  }
+  return checkUpdateToJson(ref, cluster, update)
+}
+
+function checkUpdateToJson(
+  ref: ServiceRef,
+  cluster: CheckRequest['cluster'],
+  { isChanged, isPasswordChanged, checker }: CheckUpdate,
+): CheckUpdateResponse {
+  return {
+    ...serviceToJson(ref),
+    cluster: cluster ?? null,
+    changed: isChanged,
+    passwordChanged: isPasswordChanged,
+    ...checkSettingToJson(checker),
+  }
 }
 
 function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
@@ -179,11 +216,20 @@ function testEndpoint({ checkTests, audit }: HttpDeps): AnyEndpoint {
   })
 }
 
-export function parseCheckParam(params: RequestParams): CheckInput {
+/** Parses an optional parameter `check`, in which `null` removes the check. */
+export function parseCheckEdit(
+  params: RequestParams,
+): Pick<CheckRequest, 'cluster' | 'input'> | undefined {
+  const [text, cluster] = [optionalParam(params, 'check'), parseCluster(params)]
+  if (text === '') return undefined
+  return { cluster, input: text === 'null' ? undefined : parseCheckParam(params) }
+}
+
+function parseCheckParam(params: RequestParams): CheckInput {
   return parseCheck(parseJson(requiredParam(params, 'check')))
 }
 
-export function parseCluster(params: RequestParams): CheckRequest['cluster'] {
+function parseCluster(params: RequestParams): CheckRequest['cluster'] {
   const cluster = optionalParam(params, 'clusterName')
   return cluster === '' ? undefined : parseClusterName(cluster)
 }

@@ -12,10 +12,11 @@ import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
 import type { HostDrainOutcome } from '../../../engine/drains/host-drains.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint, guardToJson, parseGuardOptions } from './guard.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */
 export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const { hostDrains, audit } = deps
+  const { hostDrains, guardedChanges, audit } = deps
   const report = (
     grant: Grant<DrainHosts>,
     host: string,
@@ -39,26 +40,36 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       outcome.keptUntil === undefined ? undefined : new Date(outcome.keptUntil).toISOString()
     return exactly({ ...outcome, instances, changed, keptUntil })
   }
-  const begin = apiEndpoint({
+  const begin = guardedEndpoint(deps, {
     route: 'POST /hosts/drain',
     parse: ({ params }) => ({
       host: parseHost(requiredParam(params, 'ip')),
       keeps: booleanParam(params, 'keep', false),
       allowsEmpty: booleanParam(params, 'allowEmpty', false),
+      options: parseGuardOptions(params),
     }),
     access: drainsHosts,
-    async handle(request, grant) {
-      const outcome = await hostDrains.begin(grant, request)
-      const clearInMs = hostDrains.clearInMs(outcome.instances)
-      return jsonReply({ ...report(grant, request.host, 'drained', outcome), clearInMs })
+    async handle({ options, ...request }, grant) {
+      const result = await guardedChanges.drainHost(grant, options, request)
+      return jsonReply({
+        ...report(grant, request.host, 'drained', result.outcome),
+        clearInMs: hostDrains.clearInMs(result.outcome.instances),
+        ...guardToJson(deps, grant, result),
+      })
     },
   })
-  const end = apiEndpoint({
+  const end = guardedEndpoint(deps, {
     route: 'DELETE /hosts/drain',
-    parse: ({ params }) => parseHost(requiredParam(params, 'ip')),
+    parse: ({ params }) => ({
+      host: parseHost(requiredParam(params, 'ip')),
+      options: parseGuardOptions(params),
+    }),
     access: drainsHosts,
-    handle: async (host, grant) =>
-      jsonReply(report(grant, host, 'undrained', await hostDrains.end(grant, host))),
+    async handle({ host, options }, grant) {
+      const result = await guardedChanges.undrainHost(grant, options, host)
+      const json = report(grant, host, 'undrained', result.outcome)
+      return jsonReply({ ...json, ...guardToJson(deps, grant, result) })
+    },
   })
   return [begin, end, endAtInstanceEndpoint(deps)]
 }

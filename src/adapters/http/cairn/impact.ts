@@ -14,10 +14,10 @@ import { canonicalHostOf } from '../../../core/registry/instances.ts'
 import { withoutOverride } from '../../../core/registry/override.ts'
 import {
   type IntendedChange,
-  type Impact,
   applyIntent,
   disable,
   undrain,
+  withValues,
 } from '../../../core/routing/impact.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { serviceNotFound } from '../../../core/registry/not-found.ts'
@@ -30,14 +30,16 @@ import { jsonReply } from './json-replies.ts'
 import { parseDecision } from './canary.ts'
 import { risksToJson } from './risk-replies.ts'
 import { instanceKey, parseHost } from '../../../core/registry/ids.ts'
-import { drainsOf, HOST_MARK, requestsDrain } from '../../../core/registry/drain-marks.ts'
+import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { emptyService } from '../../../core/registry/state.ts'
-import { parseCheckParam, parseCluster } from './health-checks.ts'
+import { parseCheckEdit } from './health-checks.ts'
 import { setCheck } from '../../../core/registry/checkers/check-updates.ts'
 import { parseInstance } from '../../../core/nacos/parse-instance.ts'
 import { PENDING_HEALTH } from '../../../core/health/health-precedence.ts'
 import { millis } from '../../../kernel/brand.ts'
+import { parseGuardOptions } from './guard.ts'
+import type { Impact } from '../../../core/risks/service-impact.ts'
 
 /** As many as PUT /service/weights changes at once. */
 const EDITS_MAX = 100
@@ -51,11 +53,16 @@ export function impactEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     parse: ({ params }) => ({
       ip: parseHost(requiredParam(params, 'ip')),
       isUndrain: booleanParam(params, 'undrain', false),
+      options: parseGuardOptions(params),
     }),
     access: listsNamespaces,
-    async handle({ ip, isUndrain }, grant) {
+    async handle({ ip, isUndrain, options }, grant) {
+      const query = deps.changeRisks.createQuery({
+        ...options,
+        kind: isUndrain ? 'way_out' : 'drain_host',
+      })
       const edit = isUndrain ? (one: Instance) => undrain(one, HOST_MARK) : disable
-      return jsonReply(risksToJson(await deps.changeRisks.ofHost(grant, ip, edit)))
+      return jsonReply(risksToJson(await deps.changeRisks.ofHost(grant, query, ip, edit)))
     },
   })
   const namespace = apiEndpoint({
@@ -63,10 +70,15 @@ export function impactEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     parse: ({ params }) => ({
       id: parseTenant(optionalParam(params, 'namespaceId')),
       alias: optionalParam(params, 'alias').toLowerCase() || undefined,
+      options: parseGuardOptions(params),
     }),
     access: admin,
-    handle: async ({ id, alias }, grant) =>
-      jsonReply(risksToJson(await deps.changeRisks.ofNamespaceAlias(grant, id, alias))),
+    async handle({ id, alias, options }, grant) {
+      const query = deps.changeRisks.createQuery({ ...options, kind: 'other' })
+      return jsonReply(
+        risksToJson(await deps.changeRisks.ofNamespaceAlias(grant, query, id, alias)),
+      )
+    },
   })
   return [serviceImpactEndpoint(deps), host, namespace]
 }
@@ -83,21 +95,22 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
         metadata: metadata === '' ? undefined : parseMetadata(metadata, deps.limits.metadata),
         canary: optionalParam(params, 'decision') === '' ? undefined : parseDecision(params),
         edit: booleanParam(params, 'all', false) || isRemoval ? disable : edit,
-        editChecks: parseCheckEdit(params),
+        editSettings: parseSettingsEdit(params),
+        options: parseGuardOptions(params),
         added,
         isRemoval,
       }
     },
     access: readsService,
-    async handle({ ref, isRemoval, ...change }, grant) {
-      const names = await deps.serviceDetails.impact(grant, { ...change, editChecks: undefined })
+    async handle({ ref, isRemoval, options, ...change }, grant) {
+      const names = await deps.serviceDetails.impact(grant, { ...change, editSettings: undefined })
       if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
       // A new service leaves its name to the service that has it.
       const service = deps.naming.find(grant) ?? { ...emptyService(ref), yields: true }
-      // `namesAtRisk` ignores a drain by metadata, about which released commands ask no question.
-      const edit = (one: Instance): Instance => followDrainKey(change.edit(one))
-      const after = isRemoval ? undefined : applyIntent(service, { ...change, edit })
-      const report = await deps.changeRisks.ofServices(grant, [{ ref, after }])
+      const after = isRemoval ? undefined : applyIntent(service, change)
+      const kind = isRemoval ? 'delete_service' : 'other'
+      const query = deps.changeRisks.createQuery({ ...options, kind })
+      const report = await deps.changeRisks.ofServices(grant, query, [{ ref, after }])
       return jsonReply({
         ...impactToJson(names ?? NO_IMPACT, deps.dns().zone),
         ...risksToJson(report),
@@ -106,12 +119,11 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
   })
 }
 
-function parseCheckEdit(params: RequestParams): IntendedChange['editChecks'] {
-  const [text, cluster] = [optionalParam(params, 'check'), parseCluster(params)]
-  if (text === '') return undefined
+function parseSettingsEdit(params: RequestParams): IntendedChange['editSettings'] {
+  const edit = parseCheckEdit(params)
   // No stored password takes part, because the caller may only be a reader.
-  const input = text === 'null' ? undefined : { ...parseCheckParam(params), hasPassword: true }
-  return (settings) => setCheck(settings, cluster, input).settings
+  const input = edit?.input && { ...edit.input, hasPassword: true }
+  return edit && ((settings) => setCheck(settings, edit.cluster, input).settings)
 }
 
 export function impactToJson(
@@ -172,7 +184,7 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
       address,
       cluster: spec.cluster,
       isEphemeral: isEphemeral === true,
-      apply: (before) => keepDrains(before, { ...before, ...spec, healthy: before.healthy }),
+      apply: (before) => withValues(before, { ...spec, healthy: before.healthy }),
       added: { ...spec, ...health, key, since: millis(0), drain: undefined },
     }
   }
@@ -181,16 +193,7 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
     const undrained =
       json.undrain === true ? undrain(instance, asString(json.owner) || undefined) : instance
     const base = json.replaceMetadata === true ? { ...undrained, metadata: NO_METADATA } : undrained
-    return keepDrains(undrained, { ...base, ...patch(base) })
+    return withValues(undrained, { ...base, ...patch(base) })
   }
   return { address, cluster, isEphemeral, apply }
-}
-
-/** Enabling an instance does not end a drain that began while the instance was disabled. */
-function keepDrains(before: Instance, after: Instance): Instance {
-  return !before.enabled && drainsOf(before) !== undefined ? disable(after) : after
-}
-
-function followDrainKey(instance: Instance): Instance {
-  return requestsDrain(instance.metadata) ? disable(instance) : instance
 }

@@ -7,6 +7,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { jsonReply } from './json-replies.ts'
+import { guardedEndpoint, guardToJson, parseGuardOptions } from './guard.ts'
 
 /**
  * Returns the endpoint that lists all namespaces with services. Nacos' API lists only namespaces
@@ -47,26 +48,26 @@ export function strictModeEndpoint({ namespaces }: Pick<HttpDeps, 'namespaces'>)
 }
 
 /** Returns the endpoint that sets or removes the label that stands for a namespace in DNS names. */
-export function aliasEndpoint({
-  namespaces,
-  whenDnsSettingsApplied,
-}: Pick<HttpDeps, 'namespaces' | 'whenDnsSettingsApplied'>): AnyEndpoint {
-  return apiEndpoint({
+export function aliasEndpoint(deps: HttpDeps): AnyEndpoint {
+  return guardedEndpoint(deps, {
     route: 'PUT /namespace/alias',
     parse: ({ params }) => ({
       id: parseTenant(optionalParam(params, 'namespaceId')),
       alias: optionalParam(params, 'alias').toLowerCase(),
       check: parsePrecondition(params),
+      options: parseGuardOptions(params),
     }),
     access: admin,
-    async handle({ id, alias, check }, grant) {
-      const outcome = await namespaces.setAlias(grant, id, alias || undefined, (before = '') => {
-        check({ alias: before })
+    async handle({ id, alias, check, options }, grant) {
+      const result = await deps.guardedChanges.setNamespaceAlias(grant, options, {
+        id,
+        alias: alias || undefined,
+        check: (before = '') => check({ alias: before }),
       })
-      if (outcome === 'not_found') throw namespaceNotFound(id)
-      await whenDnsSettingsApplied()
-      const changed = outcome === 'updated'
-      return jsonReply({ namespace: id, alias, changed })
+      if (result.outcome === 'not_found') throw namespaceNotFound(id)
+      await deps.whenDnsSettingsApplied()
+      const changed = result.outcome === 'updated'
+      return jsonReply({ namespace: id, alias, changed, ...guardToJson(deps, grant, result) })
     },
   })
 }

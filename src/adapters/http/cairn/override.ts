@@ -1,14 +1,28 @@
 import type { AddressOverrideJson, OverrideJson, OverriddenFields } from '../../../api/services.ts'
 import { findTwin, resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
-import { parseInstanceUpdate, twinPatchOf } from '../../../core/nacos/parse-batch.ts'
+import {
+  parseInstanceUpdate,
+  twinPatchOf,
+  removeMetadataKeys,
+  type InstanceUpdater,
+} from '../../../core/nacos/parse-batch.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
-import type { Instance, Override, OverridableFields } from '../../../core/registry/instance.ts'
-import { overriddenValues, type AddressOverride } from '../../../core/registry/override.ts'
-import { splitInstanceKey } from '../../../core/registry/ids.ts'
+import type {
+  Instance,
+  Override,
+  OverridableFields,
+  InstancePatch,
+} from '../../../core/registry/instance.ts'
+import {
+  overriddenValues,
+  type AddressOverride,
+  withoutOverride,
+} from '../../../core/registry/override.ts'
+import { splitInstanceKey, type InstanceKey } from '../../../core/registry/ids.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
+import type { AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
@@ -19,73 +33,119 @@ import {
 } from './instance-params.ts'
 import { jsonReply, isoDate } from './json-replies.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
+import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
+import type { RegistryService } from '../../../core/registry/state.ts'
+import { withValues } from '../../../core/routing/impact.ts'
 
 /**
  * Returns the endpoints that set and end an operator's override of an instance's weight, `enabled`
  * flag or metadata.
  */
 export function overrideEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
-  const { naming, overrides, audit, limits } = deps
-  const set = apiEndpoint({
+  return [setEndpoint(deps), endEndpoint(deps)]
+}
+
+function setEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { naming, overrides, guardedChanges, audit, limits } = deps
+  return guardedEndpoint(deps, {
     route: 'POST /instance/override',
-    parse: ({ params }) => ({
-      ...parseInstanceAddress(params),
-      makePatch: parseInstanceUpdate(params, limits.metadata, 'PUT'),
-      scope: parseScope(optionalParam(params, 'scope')),
-      forMs: parseOverrideDuration(optionalParam(params, 'for')),
+    parse: (http) => ({
+      ...parseInstanceAddress(http.params),
+      makePatch: parseInstanceUpdate(http.params, limits.metadata, 'PUT'),
+      removeKeys: parseRemovedKeys(optionalParam(http.params, 'removeMetadata'), limits.metadata),
+      scope: parseScope(optionalParam(http.params, 'scope')),
+      forMs: parseOverrideDuration(optionalParam(http.params, 'for')),
+      begin: parseGuard(http),
     }),
     access: writesService,
-    async handle(input, grant) {
-      const { ref } = input
-      const instance = requireInstance(naming.find(grant), input)
-      // The twin is persistent, and so cannot have an override that expires.
-      const isTemporary = input.forMs !== undefined || input.scope === 'address'
-      const twin = isTemporary ? undefined : findTwin(naming.find(grant), input, instance)
-      const twinPatch = twin && twinPatchOf(input.makePatch, instance, twin)
-      if (twin !== undefined && twinPatch !== undefined)
-        await overrides.set(grant, twin.key, { ...input, makePatch: () => twinPatch })
-      const pending = overrides.set(grant, instance.key, input)
-      const after = await audit.log(
-        grant,
-        'override_set',
-        instanceAuditName(ref, instance),
-        pending,
-      )
-      if (after === undefined) throw instanceNotFound(input)
-      return jsonReply({
-        ...instanceIdentityToJson(ref, after),
-        override: overrideToJson(after),
-        changed: effectOf(instance) !== effectOf(after),
+    async handle({ begin, removeKeys, ...input }, grant) {
+      const { ref, makePatch } = input
+      const select = (service: RegistryService | undefined): OverrideTargets => {
+        const instance = requireInstance(service, input)
+        // The twin is persistent, and so cannot have an override that expires.
+        const isTemporary = input.forMs !== undefined || input.scope === 'address'
+        const twin = isTemporary ? undefined : findTwin(service, input, instance)
+        return { instance, twin, twinPatch: twin && twinPatchOf(makePatch, instance, twin) }
+      }
+      const result = await guardedChanges.editService(grant, begin('other'), {
+        addresses: [input],
+        intend(service) {
+          const { instance, twin, twinPatch } = select(service)
+          const patched = withValues(instance, makePatch(instance))
+          const after = withValues(patched, removeKeys?.(patched) ?? {})
+          const editTwin = (one: Instance): Instance =>
+            one === twin ? withValues(one, twinPatch ?? {}) : one
+          return { edit: (one) => (one === instance ? after : editTwin(one)) }
+        },
+        async write(own) {
+          const { instance, twin, twinPatch } = select(naming.find(own))
+          if (twin !== undefined && twinPatch !== undefined)
+            await overrides.set(own, twin.key, { ...input, makePatch: () => twinPatch })
+          const pending = overrides.set(own, instance.key, input)
+          const subject = instanceAuditName(ref, instance)
+          const after = await audit.log(own, 'override_set', subject, pending)
+          if (after === undefined) throw instanceNotFound(input)
+          if (removeKeys !== undefined) await naming.patchMany(own, [instance.key], removeKeys)
+          return {
+            ...instanceIdentityToJson(ref, after),
+            override: overrideToJson(after),
+            changed: effectOf(instance) !== effectOf(after),
+          }
+        },
       })
+      return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
     },
   })
-  const end = apiEndpoint({
+}
+
+interface OverrideTargets {
+  readonly instance: Instance
+  /** The entry of the other kind at the same address, and what it gets of the override. */
+  readonly twin: Instance | undefined
+  readonly twinPatch: InstancePatch | undefined
+}
+
+function endEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { naming, overrides, guardedChanges, audit } = deps
+  return guardedEndpoint(deps, {
     route: 'DELETE /instance/override',
-    parse: ({ params }) => parseInstanceAddress(params),
+    parse: (http) => ({ ...parseInstanceAddress(http.params), begin: parseGuard(http) }),
     access: writesService,
-    async handle(address, grant) {
+    async handle({ begin, ...address }, grant) {
       const { ref } = address
-      const key = resolveInstanceKey(naming.find(grant), address)
-      const location = splitInstanceKey(key)
-      const instance = naming.find(grant)?.instances.get(key)
-      const twin = instance && findTwin(naming.find(grant), address, instance)
-      if (twin !== undefined) await overrides.clear(grant, twin.key)
-      const pending = overrides.clear(grant, key)
-      const outcome = await audit.log(
-        grant,
-        'override_ended',
-        instanceAuditName(ref, location),
-        pending,
-      )
-      if (outcome === 'no_instance') throw instanceNotFound(address)
-      return jsonReply({
-        ...instanceIdentityToJson(ref, location),
-        override: outcome,
-        changed: outcome === 'ended',
+      const select = (service: RegistryService | undefined): readonly [InstanceKey, Instance?] => {
+        const key = resolveInstanceKey(service, address)
+        const instance = service?.instances.get(key)
+        const twin = instance && findTwin(service, address, instance)
+        return twin === undefined ? [key] : [key, twin]
+      }
+      const result = await guardedChanges.editService(grant, begin('other'), {
+        addresses: [address],
+        intend(service) {
+          const [key, twin] = select(service)
+          const isReset = (one: Instance): boolean => one.key === key || one === twin
+          return { edit: (one) => (isReset(one) ? withValues(one, withoutOverride(one)) : one) }
+        },
+        async write(own) {
+          const [key, twin] = select(naming.find(own))
+          const location = splitInstanceKey(key)
+          if (twin !== undefined) await overrides.clear(own, twin.key)
+          const subject = instanceAuditName(ref, location)
+          const outcome = await audit.log(own, 'override_ended', subject, overrides.clear(own, key))
+          if (outcome === 'no_instance') throw instanceNotFound(address)
+          const identity = instanceIdentityToJson(ref, location)
+          return { ...identity, override: outcome, changed: outcome === 'ended' }
+        },
       })
+      return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
     },
   })
-  return [set, end]
+}
+
+/** Parses a JSON object whose keys are to be removed from an instance's metadata. */
+function parseRemovedKeys(text: string, limits: MetadataLimits): InstanceUpdater | undefined {
+  return text === '' ? undefined : removeMetadataKeys(parseMetadata(text, limits))
 }
 
 /** Serializes an instance's override without its author and time, for comparison. */

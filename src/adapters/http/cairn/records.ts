@@ -33,6 +33,8 @@ import { blindSpotsToJson, observationToJson, parseNotAskedFor } from './observa
 import type { IdleFilter } from '../../../engine/callers/caller-queries.ts'
 import type { RecordFilter, RecordPage } from '../../../engine/records/record-queries.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint, parseGuardOptions } from './guard.ts'
+import type { GuardOptions } from '../../../core/risks/exceptions.ts'
 
 const LIST_LIMIT = 1_000
 const FILES_MAX = 200
@@ -157,7 +159,7 @@ function listEndpoint(deps: HttpDeps): AnyEndpoint {
 function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoint {
   const action = ACTIONS[method]
   const isDelete = action === 'delete'
-  return apiEndpoint({
+  return guardedEndpoint(deps, {
     route: `${method} /record` as const,
     ...(!isDelete && { bytesMax: Math.min(SET_BYTES_MAX, deps.limits.bodyBytesMax) }),
     parse: ({ params }) => ({
@@ -190,7 +192,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         precondition(readSets(tree, name, edits))
       const labels = [typed.name, ...(isAlias ? values.slice(0, 1) : [])]
       const doubts = labels.flatMap((label) => warnOfLabel(store.tree, grant, label))
-      const assess = assessorFor(deps, grant, risks)
+      const assess = assessorFor(deps, grant, risks, isDelete ? 'deletion' : 'edit')
       const outcome = await changes.edit(grant, name, {
         edits,
         isDryRun,
@@ -239,7 +241,7 @@ export function checkName(text: string): string {
 }
 
 function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
-  return apiEndpoint({
+  return guardedEndpoint(deps, {
     route: `${method} /records/address` as const,
     parse: ({ params }) => ({
       move: parseMove(
@@ -250,7 +252,7 @@ function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     }),
     access: writesRecords,
     async handle({ move, isDryRun, isWaiting, risks }, grant) {
-      const assess = assessorFor(deps, grant, risks)
+      const assess = assessorFor(deps, grant, risks, method === 'DELETE' ? 'deletion' : 'edit')
       const outcome = await deps.records.changes.move(grant, move, { isDryRun, assess })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
@@ -269,7 +271,7 @@ function readSets(tree: RecordTree, name: string, edits: readonly RecordEdit[]):
 }
 
 function importEndpoint(deps: HttpDeps): AnyEndpoint {
-  return apiEndpoint({
+  return guardedEndpoint(deps, {
     route: 'POST /records/import',
     bytesMax: deps.limits.bodyBytesMax,
     parse: (http) => ({
@@ -293,7 +295,7 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
       if ((text === '') === (files === '')) throw invalid('pass either "content" or "files"')
       // Parsing many megabytes takes long, so it follows the authorization.
       const sources = files === '' ? [{ text, origin }] : parseSources(files)
-      const assess = assessorFor(deps, grant, request.risks, true)
+      const assess = assessorFor(deps, grant, request.risks, 'plan')
       const outcome = await deps.records.changes.importFile(grant, { ...request, sources, assess })
       const { format, skippedLines, notes } = outcome
       const response = {
@@ -357,24 +359,28 @@ export function parseOptional<Value>(
 }
 
 interface WriteFlags extends Record<'isDryRun' | 'isWaiting', boolean> {
-  /** Undefined unless the caller asks for the risks. */
-  readonly risks: { readonly asksUpstream: boolean } | undefined
+  readonly risks: GuardOptions & { readonly asksUpstream: boolean }
 }
 
 export function parseWriteFlags(params: RequestParams): WriteFlags {
   const isDryRun = booleanParam(params, 'dryRun', false)
-  const asksUpstream = booleanParam(params, 'upstream', true)
-  const risks = booleanParam(params, 'risks', false) ? { asksUpstream } : undefined
+  const risks = {
+    ...parseGuardOptions(params),
+    asksUpstream: booleanParam(params, 'upstream', true),
+  }
   return { isDryRun, isWaiting: booleanParam(params, 'wait', false) && !isDryRun, risks }
 }
 
+/** `plan` stands for an import or the deletion of a zone, whose names nobody has typed. */
 export function assessorFor(
   { changeRisks }: Pick<HttpDeps, 'changeRisks'>,
   grant: Grant<WriteRecords | AdminAction>,
-  risks: WriteFlags['risks'],
-  isBulk = false,
+  { asksUpstream, ...options }: WriteFlags['risks'],
+  change: 'deletion' | 'edit' | 'plan',
 ): WriteOptions['assess'] {
-  return risks && ((draft) => changeRisks.ofRecords(grant, draft, { ...risks, isBulk }))
+  const kind = change === 'deletion' ? 'delete_records' : 'other'
+  const query = changeRisks.createQuery({ ...options, kind }, change === 'plan')
+  return (draft) => changeRisks.ofRecords(grant, query, draft, asksUpstream)
 }
 
 /** Waits for the members if asked, even without a change: an earlier request may have made it. */

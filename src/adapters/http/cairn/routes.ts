@@ -39,6 +39,8 @@ import { webhookEndpoints } from './webhooks.ts'
 import { promotionEndpoints } from './promotion.ts'
 import { impactEndpoints } from './impact.ts'
 import { callerEndpoints } from './callers.ts'
+import { deletionEndpoints } from './deletions.ts'
+import { policyEndpoint } from './policy.ts'
 
 /**
  * Registers Cairn's own API, for features that Nacos lacks. Parameters come in the query or a form,
@@ -57,6 +59,8 @@ export function cairnRoutes(routes: HttpRouter, deps: HttpDeps): void {
     serviceClientsEndpoint(deps),
     weightsEndpoint(deps),
     metadataEndpoint(deps),
+    policyEndpoint(deps),
+    ...deletionEndpoints(deps),
     routingEndpoint(deps),
     ...impactEndpoints(deps),
     canaryEndpoint(deps),

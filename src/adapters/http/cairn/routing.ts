@@ -55,10 +55,7 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'PUT /service/threshold',
     parse({ params }) {
-      const protectThreshold = parseDecimal(requiredParam(params, 'protectThreshold'))
-      if (protectThreshold < 0 || protectThreshold > 1) {
-        throw invalid(`protectThreshold must be between 0 and 1, got ${protectThreshold}`)
-      }
+      const protectThreshold = parseThreshold(requiredParam(params, 'protectThreshold'))
       return { ref: parseServiceRef(params), protectThreshold, check: parsePrecondition(params) }
     },
     access: writesService,
@@ -70,4 +67,10 @@ export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
       return jsonReply({ protectThreshold })
     },
   })
+}
+
+export function parseThreshold(text: string): number {
+  const threshold = parseDecimal(text)
+  if (threshold >= 0 && threshold <= 1) return threshold
+  throw invalid(`protectThreshold must be between 0 and 1, got ${threshold}`)
 }

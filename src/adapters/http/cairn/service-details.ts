@@ -9,7 +9,7 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseWeights } from '../../../core/nacos/parse-weights.ts'
 import { hasRoleCheck } from '../../../core/registry/clusters.ts'
 import { formatSelector, usesRoles } from '../../../core/registry/routing.ts'
-import type { ServiceSettings } from '../../../core/registry/state.ts'
+import type { ServiceSettings, RegistryService } from '../../../core/registry/state.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { InstanceView, ServiceView } from '../../../engine/queries/service-details.ts'
@@ -26,6 +26,9 @@ import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint, parseGuard } from './guard.ts'
+import type { MetadataChange } from '../../../engine/naming/metadata-edits.ts'
+import type { WeightChange } from '../../../engine/naming/patches.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -152,17 +155,29 @@ function instanceToJson(view: InstanceView): InstanceJson {
  * them was changed concurrently.
  */
 export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
-  return apiEndpoint({
+  const { naming, guardedChanges } = deps
+  return guardedEndpoint(deps, {
     route: 'PUT /service/weights',
-    parse: (request) => parseWeights(request.text()),
+    parse: (request) => ({ begin: parseGuard(request), ...parseWeights(request.text()) }),
     access: writesService,
-    async handle({ weights }, grant) {
-      const addresses = weights.map(({ address }) => address)
-      await deps.naming.withTargets(grant, addresses, (service) => {
-        const changes = weights.map(({ address, from, to }) => {
-          return { key: resolveInstanceKey(service, address), from, to }
-        })
-        return deps.naming.setWeights(grant, changes)
+    async handle({ weights, begin }, grant) {
+      const listChanges = (service: RegistryService | undefined): readonly WeightChange[] =>
+        weights.map(({ address, from, to }) => ({
+          key: resolveInstanceKey(service, address),
+          from,
+          to,
+        }))
+      await guardedChanges.editService(grant, begin('other'), {
+        addresses: weights.map(({ address }) => address),
+        intend(service) {
+          const changes = listChanges(service)
+          // The write reports a weight that somebody else has changed.
+          if (changes.some(({ key, from }) => service.instances.get(key)?.weight !== from))
+            return {}
+          const byKey = new Map(changes.map(({ key, to }) => [key, to]))
+          return { edit: (one) => ({ ...one, weight: byKey.get(one.key) ?? one.weight }) }
+        },
+        write: (own) => naming.setWeights(own, listChanges(naming.find(own))),
       })
       return serviceReply(deps, grant)
     },
@@ -174,15 +189,22 @@ export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
  * metadata has changed since the client read it.
  */
 export function metadataEndpoint(deps: HttpDeps): AnyEndpoint {
-  const { naming, limits } = deps
-  return apiEndpoint({
+  const { naming, metadataEdits, guardedChanges, limits } = deps
+  return guardedEndpoint(deps, {
     route: 'PUT /service/metadata',
-    parse: (request) => parseMetadataChange(request.text(), limits.metadata),
+    parse: (request) => ({
+      begin: parseGuard(request),
+      ...parseMetadataChange(request.text(), limits.metadata),
+    }),
     access: writesService,
-    async handle({ address, from, to }, grant) {
-      await naming.withTargets(grant, address === undefined ? [] : [address], (service) => {
-        const key = address && resolveInstanceKey(service, address)
-        return deps.metadataEdits.set(grant, { key, from, to })
+    async handle({ address, from, to, begin }, grant) {
+      const toChange = (service: RegistryService | undefined): MetadataChange => {
+        return { key: address && resolveInstanceKey(service, address), from, to }
+      }
+      await guardedChanges.editService(grant, begin('other'), {
+        addresses: address && [address],
+        intend: (service) => metadataEdits.intend(service, toChange(service)),
+        write: (own) => metadataEdits.set(own, toChange(naming.find(own))),
       })
       return serviceReply(deps, grant)
     },

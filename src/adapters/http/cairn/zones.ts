@@ -5,8 +5,7 @@ import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseValue } from '../../../core/dns/stored/values.ts'
 import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import type { ListedZone } from '../../../engine/records/record-queries.ts'
-import { invalid } from '../../../kernel/errors.ts'
-import { ignore } from '../../../kernel/errors.ts'
+import { invalid, ignore } from '../../../kernel/errors.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -20,6 +19,7 @@ import {
 } from './records.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
 import { exactly } from './exact-fields.ts'
+import { guardedEndpoint } from './guard.ts'
 
 /** Returns the endpoints behind `cairn zone`. */
 export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -33,7 +33,7 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return jsonReply({ zones: zones.map((each) => zoneToJson(each, serials.get(each.zone))) })
     },
   })
-  const remove = apiEndpoint({
+  const remove = guardedEndpoint(deps, {
     route: 'DELETE /zone',
     parse: (http) => ({
       http,
@@ -43,7 +43,7 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     }),
     access: admin,
     async handle({ http, apex, isWaiting, risks, ...options }, grant) {
-      const assess = assessorFor(deps, grant, risks, true)
+      const assess = assessorFor(deps, grant, risks, 'plan')
       http.hold(ignore)
       const outcome = await deps.records.changes.removeZone(grant, apex, { ...options, assess })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
@@ -53,7 +53,7 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
-  return apiEndpoint({
+  return guardedEndpoint(deps, {
     route: `${method} /zone` as const,
     parse: ({ params }) => ({
       apex: parseZoneName(requiredParam(params, 'name')),
@@ -67,7 +67,7 @@ function putEndpoint(deps: HttpDeps, method: 'POST' | 'PUT'): AnyEndpoint {
       const request = {
         ...fields,
         isNew: method === 'POST',
-        assess: assessorFor(deps, grant, risks),
+        assess: assessorFor(deps, grant, risks, 'edit'),
       }
       const outcome = await deps.records.changes.putZone(grant, request)
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting, fields.apex))

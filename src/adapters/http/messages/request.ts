@@ -116,6 +116,11 @@ export class ApiRequest {
     return this.#exchange.address
   }
 
+  /** True once the connection has closed. Unlike `isAbandoned`, it gives the client no grace. */
+  get hasLeft(): boolean {
+    return this.#exchange.response.destroyed
+  }
+
   get isSecure(): boolean {
     return this.#exchange.isSecure
   }

@@ -35,6 +35,11 @@ export function declarePushMetrics(
     'way',
   )
   gauge(
+    'cairn_releases_waiting',
+    'Releases on this member that are waiting for their instances to pass a check.',
+    ({ releases }) => releases.waiting,
+  )
+  gauge(
     'cairn_event_streams',
     'Open event streams, such as live-update connections from the web console.',
     ({ changeStreams }) => changeStreams.size,

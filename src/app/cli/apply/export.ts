@@ -9,9 +9,10 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
-import { CONCURRENCY } from './send.ts'
 import type { ExportArgs } from './usage.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+
+const CONCURRENCY = 16
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject

@@ -24,6 +24,8 @@ export interface FileService {
   readonly definition: ServiceDefinition
   /** The service's table, with `:PORT` and references to other files resolved. */
   readonly json: JsonObject
+  /** True if an instance is written as `:PORT`. */
+  readonly hasLocalAddress: boolean
   /** Returns the position of the service's table as `file:line:column`. */
   readonly locate: () => string
 }
@@ -114,7 +116,10 @@ class ServiceFile {
       const first = services.get(serviceId(ref))
       if (first !== undefined) this.#fail(path, `already declared at ${first.locate()}`)
       const locate = (): string => this.#locate(path)
-      services.set(serviceId(ref), first ?? { ref, definition, json: json ?? {}, locate })
+      const instances = isTable(value) ? value['instances'] : undefined
+      const hasLocalAddress = Array.isArray(instances) && instances.some((it) => localPortOf(it))
+      const service = { ref, definition, json: json ?? {}, hasLocalAddress, locate }
+      services.set(serviceId(ref), first ?? service)
     }
   }
 
@@ -145,9 +150,9 @@ class ServiceFile {
   }
 
   async #withAddress(item: unknown): Promise<unknown> {
-    const text = isTable(item) ? item['address'] : item
-    if (typeof text !== 'string' || !/^:\d+$/.test(text)) return item
-    const address = formatAddress(await this.#localAddress(), text.slice(1))
+    const port = localPortOf(item)
+    if (port === undefined) return item
+    const address = formatAddress(await this.#localAddress(), port)
     return isTable(item) ? { ...item, address } : address
   }
 
@@ -195,6 +200,12 @@ class ServiceFile {
     }
     return { line: 1, column: 1 }
   }
+}
+
+/** Returns the port of an instance that is written as `:PORT`. */
+function localPortOf(item: unknown): string | undefined {
+  const text = isTable(item) ? item['address'] : item
+  return typeof text === 'string' ? /^:(\d+)$/.exec(text)?.[1] : undefined
 }
 
 const TYPOGRAPHIC_QUOTE = /[\u2018-\u201F]/

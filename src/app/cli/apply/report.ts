@@ -1,4 +1,4 @@
-import type { ApplyResponse, DifferenceJson } from '../../../api/definitions.ts'
+import type { ServicePlanJson, DifferenceJson } from '../../../api/definitions.ts'
 import { isTable } from '../../../core/definitions/parse-definition.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
@@ -6,15 +6,13 @@ import { formatPair, formatValue } from './format-toml.ts'
 import type { ApplyArgs } from './usage.ts'
 import type { RiskFields } from '../risks.ts'
 
-export type ServiceResult = ApplyResponse
-
 const SIGNS: Readonly<Record<string, string>> = { add: '+', change: '~', remove: '-' }
 /** Long enough for a check, but not for its CA certificates. */
 const LINE_MAX = 240
 
 /** Formats the differences of all services, followed by their number. */
 export function formatReport(
-  results: readonly ServiceResult[],
+  results: readonly ServicePlanJson[],
   { output, isDryRun }: Pick<ApplyArgs, 'output' | 'isDryRun'>,
   risks: RiskFields = {},
 ): string {

@@ -1,6 +1,6 @@
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
-import { isOn, type Format, type FlagValues } from '../flags.ts'
+import { booleanFlag, isOn, type Format, type FlagValues } from '../flags.ts'
 import type { CommandUsage } from '../command-types.ts'
 import {
   OUTPUT_FLAG,
@@ -9,12 +9,11 @@ import {
   parseArguments,
   switchFlag,
   valueFlag,
-  SAFE_FLAGS,
-  type SafeFlag,
+  GUARD_FLAGS,
+  type GuardFlag,
 } from '../define-command.ts'
-import { readAcceptedNames } from '../risks.ts'
 
-type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout' | SafeFlag
+type ApplyFlag = 'dry-run' | 'owner' | 'prune' | 'force' | 'wait' | 'timeout' | GuardFlag
 
 export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   name: 'apply',
@@ -23,22 +22,26 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   flags: {
     'dry-run': switchFlag('only print the differences; exit 1 if there are any'),
     owner: valueFlag('LABEL', 'record LABEL as the owner of the instances and the policy'),
-    prune: switchFlag('also remove what this owner applied and the files no longer list'),
+    prune: switchFlag(
+      "also remove the owner's services that the files omit; --prune=false removes nothing",
+    ),
     force: switchFlag('take over instances and policy that conflict with another owner'),
-    wait: switchFlag('wait until every name has a healthy instance; exit 1 if not'),
-    timeout: valueFlag('SECONDS', 'how long --wait waits (default 60)'),
-    ...SAFE_FLAGS,
+    wait: switchFlag('also wait until every name has a healthy instance; exit 1 if not'),
+    timeout: valueFlag('SECONDS', 'the limit for all waiting (default 60)'),
+    ...GUARD_FLAGS,
     ...OUTPUT_FLAG,
   },
   notes: `  Validates all files, then applies and prints the differences. A directory
   stands for its .toml files, including those in subdirectories. Drains and
   health do not change.
 
-  To release safely, use --safe --wait. The command runs the check in the files
-  on each instance that would gain traffic, and moves the traffic only to those
-  that pass. If the command fails before that, DNS answers as it did before. It
-  warns if it cannot check a service first, as with a route by database role.
-  To move the traffic of one name without checks, add --accept NAME.
+  If the change moves traffic or changes a check, the server first runs the
+  check in the files on each instance that would gain traffic. Unless they pass
+  in time, nothing changes, and the command exits with 3. To move the traffic of
+  one name without checks, add --accept NAME.
+
+  With --owner, the owner's instances and keys that a service's table omits are
+  removed.
 
       [service.web]
       instances = ["10.0.0.11:8080", ":8080"]      # :8080 is this host
@@ -73,17 +76,15 @@ export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
 
 export interface ApplyArgs {
   readonly paths: readonly string[]
+  readonly flags: FlagValues<ApplyFlag>
   readonly owner: string | undefined
-  readonly isPrune: boolean
+  /** Undefined without `--prune`. Each table is then complete, unless it is of a kind that is not. */
+  readonly isPrune: boolean | undefined
   readonly isForce: boolean
-  /** True if `cairn unit` applies the file, so that a removal decides no contest. */
-  readonly isByOwnUnit?: boolean
   readonly isDryRun: boolean
-  readonly isSafe?: boolean
-  /** The names of `--accept`. */
-  readonly accepted?: ReadonlySet<string>
-  /** How long to wait for the names to be up, in seconds. Undefined without `--wait`. */
-  readonly waitSeconds?: number | undefined
+  /** True to wait for the names to be up. */
+  readonly isWaiting: boolean
+  readonly timeoutSeconds: number
   readonly output: Format
 }
 
@@ -104,19 +105,17 @@ export function parseApplyCommand(
   if (isOn(flags, 'prune') && owner === undefined) return '--prune requires --owner LABEL'
   if (isOn(flags, 'wait') && isOn(flags, 'dry-run') && !isOn(flags, 'safe'))
     return '--wait cannot be used with --dry-run'
-  if (flags.has('timeout') && !isOn(flags, 'wait')) return '--timeout requires --wait'
   const timeout = flags.get('timeout') ?? '60'
   if (!/^\d{1,5}s?$/.test(timeout)) return `--timeout needs a number of seconds, not ${timeout}`
-  const waitSeconds = isOn(flags, 'wait') ? Number.parseInt(timeout, 10) : undefined
+  const timeoutSeconds = Number.parseInt(timeout, 10)
   const switches = {
-    isPrune: isOn(flags, 'prune'),
+    isPrune: booleanFlag(flags, 'prune'),
     isForce: isOn(flags, 'force'),
-    isSafe: isOn(flags, 'safe'),
     isDryRun: isOn(flags, 'dry-run'),
+    isWaiting: isOn(flags, 'wait'),
   }
-  const accepted = readAcceptedNames(flags)
   const error = checkOwner(owner)
-  return error ?? { paths, owner, waitSeconds, accepted, ...switches, output: args.output }
+  return error ?? { paths, flags, owner, timeoutSeconds, ...switches, output: args.output }
 }
 
 /** Parses the arguments of `cairn export`. Returns an error message if they are invalid. */

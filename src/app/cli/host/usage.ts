@@ -4,13 +4,13 @@ import {
   YES_FLAG,
   type CommandArgs,
   OUTPUT_FLAG,
-  SAFE_FLAGS,
-  type SafeFlag,
+  GUARD_FLAGS,
+  type GuardFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'keep' | 'allow-empty' | SafeFlag
+type HostFlag = 'wait' | 'keep' | 'allow-empty' | GuardFlag
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -27,14 +27,14 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
         wait: switchFlag('wait for all members, subscribers and DNS caches'),
         keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
         'allow-empty': switchFlag('with --keep: accept a host that has no instance now'),
-        ...SAFE_FLAGS,
+        ...GUARD_FLAGS,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: 'HOST',
       summary: 'end a host drain; an instance with its own drain stays drained',
-      flags: SAFE_FLAGS,
+      flags: GUARD_FLAGS,
     },
   },
   notes: [

@@ -8,12 +8,12 @@ import {
   valueFlag,
   YES_FLAG,
   type CommandArgs,
-  SAFE_FLAGS,
-  type SafeFlag,
+  GUARD_FLAGS,
+  type GuardFlag,
 } from '../define-command.ts'
 import { isOn, type FlagValues } from '../flags.ts'
 
-export type WriteFlag = 'dry-run' | 'wait' | SafeFlag | 'skip-upstream'
+export type WriteFlag = 'dry-run' | 'wait' | GuardFlag | 'skip-upstream'
 type RecordVerb =
   | 'list'
   | 'show'
@@ -68,7 +68,7 @@ export type ZoneArgs = CommandArgs<ZoneVerb, ZoneFlag>
 const WRITE_FLAGS = {
   'dry-run': switchFlag('show the changes without making them'),
   wait: switchFlag('wait until all members serve the change; exit 1 if one does not'),
-  ...SAFE_FLAGS,
+  ...GUARD_FLAGS,
   'skip-upstream': switchFlag('find risks without asking the upstream DNS servers'),
 }
 const VALUE_FLAGS = {

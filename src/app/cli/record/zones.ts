@@ -1,12 +1,12 @@
 import type { ZoneJson, RecordChangeResponse } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { callRoute } from '../../remote/api-client.ts'
-import { confirm, countOf, notFoundError, warn } from '../changes.ts'
+import { countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { formatObject, formatRows } from '../format-output.ts'
 import { setKey, addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
-import { reportOutcome, sendChange, isInteractive } from './report.ts'
+import { reportOutcome, sendChange, isInteractive, type Confirm } from './report.ts'
 import { confirmNewZones } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
@@ -86,8 +86,8 @@ async function put(args: ZoneArgs, context: ClientCommandContext): Promise<numbe
   const fields = (['ns', 'soa', 'serial'] as const).map((flag) => [flag, flags.get(flag) ?? ''])
   const form = { name, ...Object.fromEntries(fields) }
   const request = [verb === 'add' ? 'POST /zone' : 'PUT /zone', form] as const
-  const onPreview = (preview: RecordChangeResponse): Promise<void> =>
-    confirmNewZones(args, context, preview, name)
+  const onPreview = (preview: RecordChangeResponse, confirm: Confirm): Promise<void> =>
+    confirmNewZones(args, context, preview, confirm, name)
   return reportOutcome(
     args,
     context,
@@ -107,10 +107,13 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
     key.zones.includes(apex) ? key.name : [],
   )
   if (keys.length > 0) warn(context, `these keys lose the zone for good: ${keys.join(', ')}`)
-  const ask = async ({ counts: { removed } }: RecordChangeResponse): Promise<void> => {
+  const ask = async (
+    { counts: { removed } }: RecordChangeResponse,
+    confirm: Confirm,
+  ): Promise<void> => {
     const question = `Delete the zone ${name} with ${countOf(removed, 'record set')}?`
     const effect = removed > 0 ? ' Those names will stop resolving.' : ''
-    if (removed + keys.length > 0) await confirm(args, context, question + effect)
+    if (removed + keys.length > 0) await confirm(question + effect)
   }
   const onPreview = isInteractive(args, context) && ask
   return reportOutcome(args, context, await sendChange(args, context, request, { onPreview }))

@@ -6,13 +6,13 @@ import {
   type CommandArgs,
   OUTPUT_FLAG,
   type ScopeFlag,
-  SAFE_FLAGS,
-  type SafeFlag,
+  GUARD_FLAGS,
+  type GuardFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 import type { FlagValues } from '../flags.ts'
 
-export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | SafeFlag> =
+export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | GuardFlag> =
   defineCommand({
     name: 'canary',
     summary: 'end a canary: promote, rollback, finish',
@@ -21,7 +21,7 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | Sa
       rollback: { synopsis: 'SERVICE [SELECTOR]', summary: 'send no lookups to the canary' },
       finish: { synopsis: 'SERVICE', summary: 'remove the split, once only one version is left' },
     },
-    flags: { ...SAFE_FLAGS, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
+    flags: { ...GUARD_FLAGS, ...SCOPE_FLAGS, ...OUTPUT_FLAG },
     notes: [
       {
         verbs: 'all',
@@ -42,14 +42,14 @@ export const CANARY_USAGE: CommandUsage<CanaryDecision['action'], ScopeFlag | Sa
     ],
   })
 
-export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | SafeFlag> {
+export interface CanaryArgs extends CanaryDecision, CommandArgs<string, ScopeFlag | GuardFlag> {
   readonly name: string
 }
 
 /** Parses the arguments of `cairn canary`. Returns an error message if they are invalid. */
 export function parseCanaryCommand(
   words: readonly string[],
-  flags: FlagValues<ScopeFlag | SafeFlag>,
+  flags: FlagValues<ScopeFlag | GuardFlag>,
 ): CanaryArgs | string {
   const args = parseArguments(CANARY_USAGE, words, flags)
   if (typeof args === 'string') return args

@@ -1,3 +1,5 @@
+import { Guard } from '../guard.ts'
+import { toRiskFields } from '../risks.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
@@ -5,17 +7,24 @@ import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
 import { warnOfIgnoredRouting } from './subscriber-warnings.ts'
-import { describeOutages, fetchImpact, reviewImpact } from './impact.ts'
+
+const OUTAGES: ReadonlySet<string> = new Set([
+  'no_healthy_instance',
+  'empty_share',
+  'site_unserved',
+  'site_on_canary',
+])
 
 /** Runs `cairn canary`, and returns the exit code. */
 export async function runCanary(args: CanaryArgs, context: ClientCommandContext): Promise<number> {
   const { action, selector, output } = args
   const service = await resolveService(args, context)
-  const impact = await fetchImpact(service, context.url, { decision: action, selector })
-  const risks = reviewImpact(args, context, impact)
   const params = serviceParams(service)
   const form = { ...params, decision: action, selector }
-  const response = await callRoute(context.url, 'PUT /service/canary', form)
+  const response = await new Guard(args, context, { isWayOut: action === 'rollback' }).send(
+    (guard) => callRoute(context.url, 'PUT /service/canary', { ...form, ...guard }),
+  )
+  const risks = toRiskFields(response)
   const { split, previous, changed, owners } = response
   const change = split === '' ? 'removed the split' : `set split to ${split}`
   const line = changed ? `${change} (was ${previous})` : `the split is ${split}; nothing changed`
@@ -23,7 +32,7 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   else context.write(formatRows([{ changed, split, previous, owners, ...risks }], output))
   if (action !== 'finish') {
     const version = action === 'promote' ? 'the old instances' : 'the canary'
-    if (describeOutages(impact).length > 0) {
+    if (response.risks?.some(({ kind }) => OUTAGES.has(kind))) {
       const wanted = action === 'promote' ? 'new' : 'old'
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
     }

@@ -1,16 +1,18 @@
+import type { ServiceDeletionResponse } from '../../../api/services.ts'
+import { Guard } from '../guard.ts'
+import { toRiskFields } from '../risks.ts'
+import { warnOfOwners } from './owner-warnings.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { CairnError, hasCode } from '../../../kernel/errors.ts'
-import { callNacosApi } from '../../remote/api-client.ts'
-import { ChangeReport, confirm, countOf, reportDryRun } from '../changes.ts'
+import { hasCode } from '../../../kernel/errors.ts'
+import { callRoute, type Form } from '../../remote/api-client.ts'
+import { ChangeReport, countOf, reportDryRun } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { fetchImpact, reviewImpact, warnOfOwners } from './impact.ts'
 import { serviceParams } from './instance-params.ts'
 import { fetchServices } from './list.ts'
 import { requireService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
-import type { InstanceJson } from '../../../api/services.ts'
 
 /** Runs `cairn service delete`. */
 export async function deleteService(
@@ -28,43 +30,32 @@ export async function deleteService(
     const note = `note: ${args.alias} is an alias that leads to ${target}. ${effect}`
     context.writeStderr(`${sanitizeForTerminal(note)}\n`)
   }
-  const instances = service?.instances ?? []
-  const live = instances.filter(isLive).length
-  if (live > 0) {
-    const problem = `service ${args.name} has ${countOf(live, 'instance')} of clients or bridges`
-    throw new CairnError('conflict', `${problem}, which would create it again; stop them first`)
-  }
   warnOfOwners(
     context,
     'the service',
     (service?.owners ?? []).map(({ name }) => name),
   )
-  const impact = await fetchImpact(args, url, { all: 'true', remove: 'true' })
-  const risks = reviewImpact(args, context, impact)
+  const guard = new Guard(args, context)
+  const send = (form: Form): Promise<ServiceDeletionResponse> =>
+    callRoute(url, 'DELETE /service', { ...serviceParams(args), ...form })
+  const listSubjects = ({ instances }: ServiceDeletionResponse): readonly string[] => [
+    ...instances.map(({ ip, port }) => `the instance ${formatAddress(ip, port)}`),
+    `the service ${args.name}`,
+  ]
   if (isOn(args.flags, 'dry-run')) {
-    const subjects = instances.map(({ ip, port }) => `the instance ${formatAddress(ip, port)}`)
-    const changes = [...subjects, `the service ${args.name}`].map((it) => `would delete ${it}`)
-    return reportDryRun(args, context, changes, risks)
+    const preview = await guard.preview(send)
+    const changes = listSubjects(preview).map((subject) => `would delete ${subject}`)
+    return reportDryRun(args, context, changes, toRiskFields(preview))
   }
-  const content = instances.length === 0 ? '' : ` and ${countOf(instances.length, 'instance')}`
-  await confirm(args, context, `Delete the service ${args.name}${content}?`)
+  if (args.mayAsk && context.ask !== undefined) {
+    const { length } = (await guard.preview(send)).instances
+    const content = length === 0 ? '' : ` and ${countOf(length, 'instance')}`
+    await guard.confirm(`Delete the service ${args.name}${content}?`)
+  }
+  const response = await guard.send(send)
   const report = new ChangeReport(args, context)
-  for (const { ip, port, cluster, isEphemeral } of instances) {
-    const instance = {
-      ip,
-      port: String(port),
-      clusterName: cluster,
-      ephemeral: String(isEphemeral),
-    }
-    await callNacosApi(url, 'DELETE', 'admin/ns/instance', { ...serviceParams(args), ...instance })
-    report.add(`deleted the instance ${formatAddress(instance.ip, instance.port)}`)
-  }
-  await callNacosApi(url, 'DELETE', 'admin/ns/service', serviceParams(args))
-  return report.add(`deleted the service ${args.name}`).finish(risks)
-}
-
-function isLive({ isEphemeral, copiedFrom, client }: InstanceJson): boolean {
-  return copiedFrom !== undefined || (isEphemeral && client?.isConnected !== false)
+  for (const subject of listSubjects(response)) report.add(`deleted ${subject}`)
+  return report.finish(toRiskFields(response))
 }
 
 /** A service that has left the registry is listed while it is down. Deleting it ends the outage. */

@@ -12,7 +12,7 @@ import {
   valueFlag,
   YES_FLAG,
   OUTPUT_FLAG,
-  SAFE_FLAGS,
+  GUARD_FLAGS,
 } from '../define-command.ts'
 import {
   CHECK_HELP,
@@ -63,14 +63,14 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFl
         flags: {
           ...CHECK_FLAG,
           cluster: valueFlag('NAME', 'set the check of this cluster only'),
-          ...SAFE_FLAGS,
+          ...GUARD_FLAGS,
           ...YES_FLAG,
         },
       },
       delete: {
         synopsis: 'SERVICE',
         summary: 'delete a service and its persistent instances',
-        flags: { ...DRY_RUN_FLAG, ...SAFE_FLAGS, ...YES_FLAG },
+        flags: { ...DRY_RUN_FLAG, ...GUARD_FLAGS, ...YES_FLAG },
       },
       watch: {
         synopsis: 'NAME...',
@@ -132,7 +132,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'CHECK',
           "set the service's health check; the instance enters DNS when it passes",
         ),
-        ...SAFE_FLAGS,
+        ...GUARD_FLAGS,
       },
     },
     set: {
@@ -147,7 +147,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
           'ephemeral only: also change later instances at this address, for 7 days by default',
         ),
         reset: switchFlag('restore the registered values'),
-        ...SAFE_FLAGS,
+        ...GUARD_FLAGS,
         ...YES_FLAG,
       },
       needsOneOf: [...EDITS, 'reset'],
@@ -158,7 +158,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       flags: {
         persistent: switchFlag('remove only a persistent instance'),
         ...DRY_RUN_FLAG,
-        ...SAFE_FLAGS,
+        ...GUARD_FLAGS,
         ...YES_FLAG,
       },
     },
@@ -169,14 +169,14 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
         nacos: switchFlag('also hide it from Nacos clients, until undrain'),
         wait: switchFlag('return only when DNS caches have expired'),
         owner: valueFlag('LABEL', 'label the drain'),
-        ...SAFE_FLAGS,
+        ...GUARD_FLAGS,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: TARGET,
       summary: 'return a drained instance to traffic',
-      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...SAFE_FLAGS },
+      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...GUARD_FLAGS },
     },
   },
   flags: INSTANCE_SCOPE,

@@ -7,7 +7,7 @@ import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors
 import { asObject } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles, type FileService } from '../apply/read-files.ts'
-import { runApply } from '../apply/run.ts'
+import { applyUnitFile } from './apply-file.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { localAddressFor } from '../services/local-address.ts'
@@ -88,8 +88,7 @@ async function register(
   const paths = [args.file]
   const { services } = await readServiceFiles(paths, () => Promise.resolve(localAddress))
   if (waitsForPorts) await requireListening(services, localAddress)
-  const options = { isPrune: true, isForce: false, isDryRun: false, output: 'table' } as const
-  const exitCode = await runApply({ paths, owner, isByOwnUnit: true, ...options }, context)
+  const exitCode = await applyUnitFile(args.file, owner, context)
   const listed = listInstances(services)
   if (exitCode === 0) {
     saveInstances(listed, args)

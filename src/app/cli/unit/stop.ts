@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { errorMessage } from '../../../kernel/errors.ts'
+import { errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles } from '../apply/read-files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -11,8 +11,8 @@ import {
   listInstances,
   ownerOf,
   withSavedInstances,
+  type UnitInstance,
 } from './instances.ts'
-import { findReplacement, isChecked } from './last-instance.ts'
 import { withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
@@ -51,57 +51,68 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
 }
 
 /**
- * Drains once the instances' replacements are back. In a rolling restart, the next host stops
- * before the previous host has ended its drain. The application keeps serving during the wait.
+ * Drains the unit's instances, and returns the time until no DNS cache can hold any of them. Each
+ * is drained once its replacement is back. In a rolling restart, the next host stops before the
+ * previous host has ended its drain. The application keeps serving during the wait.
  */
 async function drainWhenReplaced(args: UnitArgs, context: ClientCommandContext): Promise<number> {
   const timeoutMs = context.servers && FAILOVER_TIMEOUT_MS
-  const mayWait = (): boolean =>
-    performance.now() < REPLACEMENT_DEADLINE_MS && !hasExited(args.unit)
+  const localAddress = await withTimeout(localAddressFor(context), timeoutMs)
+  const { services } = await readServiceFiles([args.file], () => Promise.resolve(localAddress))
+  const owner = ownerOf(localAddress, args.unit)
+  const waiting = new Set(withSavedInstances(listInstances(services), args))
+  let clearAt = 0
   for (let hasWaited = false; ; hasWaited = true) {
-    const clearInMs = await withTimeout(drain(args, context, mayWait), timeoutMs)
-    if (clearInMs !== undefined) return clearInMs
+    for (const instance of waiting) {
+      const clearInMs = await withTimeout(drain(instance, owner, args, context), timeoutMs)
+      if (clearInMs === undefined) continue
+      waiting.delete(instance)
+      if (clearInMs > 0) clearAt = Math.max(clearAt, performance.now() + clearInMs)
+    }
+    if (waiting.size === 0) return Math.max(0, clearAt - performance.now())
     if (!hasWaited) context.write('waiting for another instance that can take over\n')
     await sleep(REPLACEMENT_POLL_MS)
   }
 }
 
 /**
- * Drains the unit's instances, and returns the time until no DNS cache can hold any of them.
- * Returns undefined, and drains nothing, if a replacement is expected and `mayWait` returns true.
+ * Drains an instance if the server finds that another one takes over. Returns the time for which
+ * the unit has to wait for DNS caches, or undefined if it should first wait for a replacement.
  */
 async function drain(
-  args: UnitArgs,
-  context: ClientCommandContext,
-  mayWait: () => boolean,
+  instance: UnitInstance,
+  owner: string,
+  { unit }: UnitArgs,
+  { url, write }: ClientCommandContext,
 ): Promise<number | undefined> {
-  const { url, write } = context
-  const localAddress = await localAddressFor(context)
-  const owner = ownerOf(localAddress, args.unit)
-  const { services } = await readServiceFiles([args.file], () => Promise.resolve(localAddress))
-  let longestMs = 0
-  const instances = withSavedInstances(listInstances(services), args)
-  const replacements = await Promise.all(
-    instances.map((instance) => findReplacement(instance, instances, url)),
-  )
-  if (replacements.includes('expected') && mayWait()) return undefined
-  for (const [index, instance] of instances.entries()) {
-    const isLast = replacements[index] !== 'available'
-    // Without a check, only the drain keeps a stopped instance out of DNS once another starts.
-    if (isLast && (isRestarting(args.unit) || (await isChecked(instance, url)))) {
-      write(
-        `${describeInstance(instance)} is not drained, because no other instance can take over\n`,
-      )
-      continue
-    }
-    const form = { ...instance, owner }
-    const response = await callRoute(url, 'POST /instance/drain', form).catch(ignoreNotFound)
-    if (response === undefined) continue
-    write(`${describeInstance(instance)} is drained\n`)
-    if (isLast) continue
-    longestMs = Math.max(longestMs, response.clearInMs ?? 0)
+  const form = { ...instance, owner, ownUnit: 'true' }
+  const name = describeInstance(instance)
+  const request = callRoute(url, 'POST /instance/drain', { ...form, ifReplaced: 'true' })
+  const response = await request.catch(ignoreNotFound)
+  if (response === undefined) return 0
+  if (response.replacement === undefined) {
+    write(`${name} is drained\n`)
+    return response.clearInMs ?? 0
   }
-  return longestMs
+  const isExpected = response.replacement === 'expected'
+  if (isExpected && performance.now() < REPLACEMENT_DEADLINE_MS && !hasExited(unit))
+    return undefined
+  // Without a check, only the drain keeps a stopped instance out of DNS once another starts.
+  if (isRestarting(unit) || (await isChecked(instance, url)))
+    write(`${name} is not drained, because no other instance can take over\n`)
+  else if (await callRoute(url, 'POST /instance/drain', form).catch(ignoreNotFound))
+    write(`${name} is drained\n`)
+  return 0
+}
+
+/** Returns true if a health check will notice that the instance has stopped. */
+async function isChecked(instance: UnitInstance, url: string): Promise<boolean> {
+  try {
+    return (await callRoute(url, 'GET /instance/checks', instance)).checker !== 'NONE'
+  } catch (error) {
+    if (hasCode(error, 'not_found', 'permission_denied')) return false
+    throw error
+  }
 }
 
 /** Returns true if systemd reports that the application no longer runs. */

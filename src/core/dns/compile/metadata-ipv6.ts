@@ -1,10 +1,7 @@
-import type { Instance } from '../../registry/instance.ts'
+import { IPV6_KEY, type Instance } from '../../registry/instance.ts'
 import { POLICY_KEYS, readPolicy } from '../../registry/policy-keys.ts'
 import type { ServiceSettings } from '../../registry/state.ts'
 import { ipv4ToNumber, parseNonIPv4Host } from './address.ts'
-
-/** The instance metadata key in which Spring Cloud Alibaba reports `[2001:db8::7]`. */
-export const IPV6_KEY = 'IPv6'
 
 /**
  * Returns true if a service's AAAA answers include the addresses from `IPv6` metadata. This is

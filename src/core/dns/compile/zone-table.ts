@@ -15,7 +15,7 @@ import type { TableMemory } from '../table/memory.ts'
 import type { AnswerPolicy } from '../../routing/answer-policy.ts'
 import { putDynamicApex, putNameServer, type ApexContent, type NameServers } from './apex.ts'
 import type { NamingOptions } from './cname-targets.ts'
-import { IPV6_KEY, usesMetadataIPv6 } from './metadata-ipv6.ts'
+import { usesMetadataIPv6 } from './metadata-ipv6.ts'
 import type { PublishedService } from './dynamic-zone.ts'
 import {
   memberNames,
@@ -34,6 +34,7 @@ import { TableWriter } from './table-writer.ts'
 import type { ZoneImage } from './zone-image.ts'
 import { serviceRoutingOf } from '../../routing/imported-routes.ts'
 import { VERDICT_KEY } from '../../routing/source-verdict.ts'
+import { IPV6_KEY } from '../../registry/instance.ts'
 
 export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   /**

@@ -1,0 +1,161 @@
+/**
+ * A command's side of the guard. The server judges a change in the step in which it writes it. This
+ * sends what the user has accepted, shows the server's verdict, and asks on a terminal.
+ */
+import type { GuardJson } from '../../api/risks.ts'
+import type { Form } from '../remote/api-client.ts'
+import { ChangeError } from '../remote/change-error.ts'
+import { onGuardingServer } from '../remote/server-version.ts'
+import { confirm, countOf } from './changes.ts'
+import type { ClientCommandContext } from './command-types.ts'
+import type { GuardFlag } from './define-command.ts'
+import { RiskError } from './exit-codes.ts'
+import { isOn, listFlag, type FlagValues, type Format } from './flags.ts'
+import { formatJson, sanitizeForTerminal } from './format-output.ts'
+import {
+  describeRefusal,
+  listRefusedNames,
+  listWarnings,
+  toRiskFields,
+  type DescribeRisk,
+} from './risks.ts'
+import {
+  describeAwaited,
+  describeBystanders,
+  describeTimeout,
+  describeUnchecked,
+} from './trial-text.ts'
+
+/** With more names, the answer Yes accepts everything, because a URL could not hold them. */
+const ANSWERED_NAMES_MAX = 50
+
+export interface GuardArgs {
+  readonly flags: FlagValues<GuardFlag>
+  readonly output: Format
+}
+
+interface GuardOptions {
+  /** True for an undrain or a rollback, which only `--safe` can refuse. */
+  readonly isWayOut?: boolean
+  readonly describe?: DescribeRisk | undefined
+  /** Prints the output of a refused change. The default has the JSON of most commands. */
+  readonly printRefusal?: (report: GuardJson) => void
+}
+
+export class Guard {
+  readonly #flags: FlagValues<GuardFlag | 'yes' | 'dry-run'>
+  readonly #output: Format
+  readonly #context: ClientCommandContext
+  readonly #options: GuardOptions
+  readonly #accepted: Set<string>
+  readonly #printed = new Set<string>()
+  #acceptsAll: boolean
+  /** The latest refusal that the user has seen. */
+  #refusal: GuardJson = {}
+
+  constructor(args: GuardArgs, context: ClientCommandContext, options: GuardOptions = {}) {
+    // Not every command has `--yes` and `--dry-run`.
+    this.#flags = new Map(args.flags)
+    this.#output = args.output
+    this.#context = context
+    this.#options = options
+    this.#accepted = new Set(listFlag(args.flags, 'accept'))
+    this.#acceptsAll = isOn(args.flags, 'accept-all')
+  }
+
+  /** True on a terminal. `--yes` accepts no risk, and `--safe` never asks. */
+  get mayAsk(): boolean {
+    const isSilent = (['yes', 'safe', 'dry-run'] as const).some((it) => isOn(this.#flags, it))
+    return this.#context.ask !== undefined && !isSilent
+  }
+
+  /** Sends a change with the guard's parameters. Throws unless the server has made it. */
+  async send<Response extends GuardJson>(
+    request: (guard: Form) => Promise<Response>,
+  ): Promise<Response> {
+    for (;;) {
+      try {
+        const response = await this.#call(request)
+        this.show(response)
+        return response
+      } catch (error) {
+        const details = error instanceof ChangeError ? error.details : undefined
+        if (details?.reason === 'not_ready') throw this.#reportTimeout(details)
+        if (details?.reason !== 'at_risk') throw error
+        this.#review(details)
+        await this.confirm('Continue?')
+      }
+    }
+  }
+
+  /** Sends a dry run. Throws if the change would be refused, and the user cannot accept that. */
+  async preview<Response extends GuardJson>(
+    request: (guard: Form) => Promise<Response>,
+  ): Promise<Response> {
+    const response = await this.#call((guard) => request({ ...guard, dryRun: 'true' }))
+    this.#review(response)
+    return response
+  }
+
+  /** Asks on a terminal, unless `--yes` is given. Yes also accepts the risks that were shown. */
+  async confirm(question: string): Promise<void> {
+    await confirm({ mayAsk: !isOn(this.#flags, 'yes') }, this.#context, question)
+    if (!this.mayAsk) return
+    const names = listRefusedNames(this.#refusal)
+    if (names.length > ANSWERED_NAMES_MAX || this.#refusal.unlistedRefusals !== undefined)
+      this.#acceptsAll = true
+    else for (const name of names) this.#accepted.add(name)
+  }
+
+  /** Prints the risks and the notes of a response, each only once. */
+  show(report: GuardJson): void {
+    const { trials = [], uncheckedNames = 0 } = report
+    const risks = listWarnings(report, this.#options.describe)
+    const unchecked = `did not check ${countOf(uncheckedNames, 'outside name')}`
+    const notes = [...describeUnchecked(trials), ...(uncheckedNames > 0 ? [unchecked] : [])]
+    const lines = [
+      ...[...risks, ...describeBystanders(trials)].map((warning) => `warning: ${warning}`),
+      ...notes.map((note) => `note: ${note}`),
+    ]
+    for (const line of lines) {
+      if (!this.#printed.has(line)) this.#context.writeStderr(`${sanitizeForTerminal(line)}\n`)
+      this.#printed.add(line)
+    }
+  }
+
+  #call<Response>(request: (guard: Form) => Promise<Response>): Promise<Response> {
+    const isStrict = isOn(this.#flags, 'safe')
+    const form = {
+      ...(this.#accepted.size > 0 && { accept: [...this.#accepted].join(',') }),
+      ...(this.#acceptsAll && { acceptAll: 'true' }),
+      ...(isStrict && { safe: 'true' }),
+    }
+    if (this.#options.isWayOut === true && !isStrict) return request(form)
+    return onGuardingServer(() => request(form))
+  }
+
+  #review(report: GuardJson): void {
+    this.show(report)
+    if (report.isRefused !== true) return
+    this.#refusal = report
+    if (this.mayAsk) return
+    this.#printRefusal(report)
+    throw new RiskError(sanitizeForTerminal(describeRefusal(report)))
+  }
+
+  #reportTimeout(report: GuardJson): RiskError {
+    const awaited = describeAwaited(report.trials ?? [])
+    // While instances are awaited, their lines say more than the risks that follow from them.
+    if (awaited.length === 0) this.show(report)
+    for (const line of awaited) this.#context.writeStderr(`${sanitizeForTerminal(line)}\n`)
+    this.#printRefusal(report)
+    return new RiskError(sanitizeForTerminal(describeTimeout(report)))
+  }
+
+  #printRefusal(report: GuardJson): void {
+    const { printRefusal } = this.#options
+    if (printRefusal !== undefined) printRefusal(report)
+    else if (this.#output === 'json')
+      this.#context.write(formatJson([{ changed: false, changes: [], ...toRiskFields(report) }]))
+  }
+}

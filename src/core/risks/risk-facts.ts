@@ -1,0 +1,103 @@
+/** Finds the facts from which `exceptions.ts` decides whether a risk refuses a change. */
+import { formatAddress } from '../../kernel/address.ts'
+import { TYPE } from '../dns/protocol.ts'
+import { isWildcard, reverseNameOf } from '../dns/stored/names.ts'
+import { findSet } from '../dns/stored/storage-format.ts'
+import { isAddressType } from '../dns/stored/values.ts'
+import type { Instance } from '../registry/instance.ts'
+import { canonicalHostOf } from '../registry/instances.ts'
+import type { RegistryService } from '../registry/state.ts'
+import { isInService } from '../routing/impact.ts'
+import type { ChangeKind, RiskFacts } from './exceptions.ts'
+import { describeOutcome, type NameOutcome } from './name-outcome.ts'
+import type { NameView } from './name-view.ts'
+import type { Risk } from './risk.ts'
+
+export interface NameViews {
+  readonly before: NameView
+  readonly after: NameView
+}
+
+/** These risks arise only if somebody else, such as an upstream server, answers for the name now. */
+const HIDING_KINDS: ReadonlySet<Risk['kind']> = new Set([
+  'hides_answer',
+  'hides_domain',
+  'secondaries_unserved',
+])
+
+/** The name of `risk` has a final dot. */
+export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews): RiskFacts {
+  const { name } = risk
+  const before = outcomeOf(views.before, name)
+  const services = views.before
+    .trace(name)
+    .flatMap((step) => (step.kind === 'service' ? step.service : []))
+  const versionsOf = (service: RegistryService): ServiceVersions => ({
+    before: service,
+    after: views.after.services.find(service.ref),
+  })
+  // A name with only MX or TXT records has no address, and serves its clients all the same.
+  const hasOtherRecords = before.source === 'records' && before.aliasOf === undefined
+  return {
+    works: before.works || hasOtherRecords || HIDING_KINDS.has(risk.kind),
+    isAnsweredAfter: isAnswered(risk, views.after),
+    losesOnlyInstance: services.some((it) => losesOnlyInstance(versionsOf(it), change)),
+    losesPrimary: services.some((it) => losesPrimary(versionsOf(it))),
+    isPtrOfRemovedAddress: isPtrOfRemovedAddress(name, before, views),
+  }
+}
+
+interface ServiceVersions {
+  readonly before: RegistryService
+  readonly after: RegistryService | undefined
+}
+
+function outcomeOf(view: NameView, name: string): NameOutcome {
+  const outside = { isForwarding: view.isForwarding, findTarget: () => undefined }
+  return describeOutcome(view.trace(name), outside)
+}
+
+/**
+ * Returns true if a name that hides another answer leaves no client without an address. An alias
+ * must lead somewhere. Records without an address do no harm where they hide none, or where the
+ * name is no host's, such as `_acme-challenge` below a wildcard.
+ */
+function isAnswered({ name, types = [] }: Risk, view: NameView): boolean {
+  const after = outcomeOf(view, name)
+  if (after.works || after.aliasOf !== undefined) return after.works
+  const hidesAddress = isWildcard(name) || types.includes('A') || types.includes('AAAA')
+  return !hidesAddress || name.startsWith('_')
+}
+
+/**
+ * Drained and unhealthy instances count too, so the last healthy one of several is not the only
+ * one. Two entries of one address are one instance. For the drain of a host, so are all instances
+ * on that host, because none of them can stay behind.
+ *
+ * An instance that a file merely omits is gone from `after`, and does not match. The file may have
+ * lost that line by mistake.
+ */
+function losesOnlyInstance({ before, after }: ServiceVersions, change: ChangeKind): boolean {
+  if (after === undefined || after === before) return false
+  const placeOf = (instance: Instance): string =>
+    change === 'drain_host'
+      ? canonicalHostOf(instance)
+      : formatAddress(canonicalHostOf(instance), instance.port)
+  const { list } = after.instances
+  const isOnePlace = new Set([...before.instances.list, ...list].map(placeOf)).size === 1
+  return isOnePlace && list.length > 0 && !list.some(isInService)
+}
+
+function losesPrimary({ before, after }: ServiceVersions): boolean {
+  const list = after?.instances.list ?? []
+  return list.some((one) => before.roles?.get(one.key) === 'primary' && !isInService(one))
+}
+
+function isPtrOfRemovedAddress(name: string, before: NameOutcome, views: NameViews): boolean {
+  const hasAddress = (view: NameView, host: string): boolean =>
+    outcomeOf(view, host).sets.some(
+      ({ type, values }) => isAddressType(type) && values.some((it) => reverseNameOf(it) === name),
+    )
+  const hosts = findSet(before.sets, TYPE.PTR)?.values ?? []
+  return hosts.some((host) => hasAddress(views.before, host) && !hasAddress(views.after, host))
+}

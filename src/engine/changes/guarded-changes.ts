@@ -1,0 +1,199 @@
+/**
+ * The use cases by which Cairn's own API changes services, hosts and namespace aliases. Each says
+ * what it would do, and leaves the decision to the guard. Records and zones have theirs in
+ * `engine/records`. Nacos' API, bridges and expiry write directly, because they have nobody who
+ * could accept a risk.
+ */
+import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
+import { HOST_MARK } from '../../core/registry/drain-marks.ts'
+import type { NamespaceId } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
+import { emptyService, type RegistryService } from '../../core/registry/state.ts'
+import { mayBeRefused, type GuardOptions } from '../../core/risks/exceptions.ts'
+import { findReplacement, type Replacement } from '../../core/risks/replacement.ts'
+import type { RiskReport } from '../../core/risks/risk.ts'
+import { disable, undrain } from '../../core/routing/impact.ts'
+import type { Action, AdminAction, DrainHosts, ReadService, WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import {
+  DefinitionChange,
+  type DefinitionChangeDeps,
+  type DefinitionTarget,
+} from '../definitions/definition-change.ts'
+import type { HostDrainOutcome, HostDrainRequest, HostDrains } from '../drains/host-drains.ts'
+import { tryAssessing, type Guard } from '../guard/guard.ts'
+import { throwIfRefused } from '../../core/risks/refusal.ts'
+import type { Namespaces } from '../namespaces/namespaces.ts'
+import type { Naming } from '../naming/naming.ts'
+import type { Change, Released, ReleaseRequest, Releases } from '../releases/releases.ts'
+import type { Forecast } from '../releases/service-plan.ts'
+import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
+import type { MaybePromise } from '../store/store-client.ts'
+import { toInstanceDeletion, toServiceDeletion, type InstanceDeletion } from './deletions.ts'
+import { toPolicyEdit, type PolicyEdit, type PolicyOutcome } from './policy-edit.ts'
+import { forecastEdit, type ServiceEdit } from './service-edit.ts'
+
+export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
+
+interface Deps extends DefinitionChangeDeps {
+  readonly guard: Guard
+  readonly releases: Releases
+  readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofHost' | 'ofNamespaceAlias'>
+  readonly naming: Naming
+  readonly hostDrains: HostDrains
+  readonly namespaces: Pick<Namespaces, 'setAlias'>
+}
+
+export class GuardedChanges {
+  readonly #deps: Deps
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  /** Returns the change that brings services to their definitions, for `Releases`. */
+  ofDefinitions<W extends Action>(
+    targets: readonly DefinitionTarget[],
+    isDryRun: boolean,
+  ): DefinitionChange<W> {
+    return new DefinitionChange(this.#deps, targets, isDryRun)
+  }
+
+  ofInstanceDeletion(request: InstanceDeletion): ServiceEdit<void> {
+    return toInstanceDeletion(this.#deps.naming, request)
+  }
+
+  ofServiceDeletion(): ServiceEdit<readonly Instance[]> {
+    return toServiceDeletion(this.#deps.naming)
+  }
+
+  ofPolicy(edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
+    return toPolicyEdit(this.#deps.naming, edit)
+  }
+
+  /** Edits a service. If the edit changes a check, that is tried first. */
+  editService<Outcome>(
+    grant: Grant<WriteService>,
+    request: ReleaseRequest,
+    edit: ServiceEdit<Outcome>,
+  ): Promise<Released<Outcome>> {
+    return this.#deps.releases.run(grant, this.#toChange(edit), request)
+  }
+
+  /** Returns the risks of an edit, and changes nothing. */
+  previewEdit(
+    grant: Grant<ReadService | WriteService>,
+    request: ReleaseRequest,
+    edit: ServiceEdit<unknown>,
+  ): Promise<RiskReport> {
+    const { naming, releases } = this.#deps
+    const forecast = forecastEdit(grant.action.service, naming.find(grant), edit)
+    const change: Change<ReadService | WriteService, void> = {
+      sync: () => Promise.resolve(),
+      forecast: () => Promise.resolve([forecast]),
+      write: () => Promise.resolve(),
+    }
+    return releases.preview(grant, change, request)
+  }
+
+  /**
+   * Drains an address only if another instance takes over, as a stopping unit asks. Of two units
+   * that stop at once, only one can count on the other.
+   */
+  async drainIfReplaced<Outcome>(
+    grant: Grant<WriteService>,
+    address: InstanceAddress & { readonly owner?: string | undefined },
+    select: (service: RegistryService | undefined) => readonly Instance[],
+    drain: (grant: Grant<WriteService>) => Promise<Outcome>,
+  ): Promise<Outcome | Exclude<Replacement, 'available'>> {
+    const { naming, guard } = this.#deps
+    await naming.withTargets(grant, [address], () => undefined)
+    return guard.run<WriteService, Outcome | 'expected' | 'none'>(grant, () => {
+      const service = naming.find(grant) ?? emptyService(address.ref)
+      const replacement = findReplacement(service, select(service), address.owner)
+      return Promise.resolve(
+        replacement === 'available' ? { write: drain } : { outcome: replacement },
+      )
+    })
+  }
+
+  drainHost(
+    grant: Grant<DrainHosts>,
+    options: GuardOptions,
+    request: HostDrainRequest,
+  ): Promise<Guarded<HostDrainOutcome>> {
+    const { changeRisks, hostDrains } = this.#deps
+    const query = changeRisks.createQuery({ ...options, kind: 'drain_host' })
+    const assess = (): Promise<RiskReport> =>
+      changeRisks.ofHost(grant, query, request.host, disable)
+    return this.#run(grant, query, assess, (own) => hostDrains.begin(own, request))
+  }
+
+  undrainHost(
+    grant: Grant<DrainHosts>,
+    options: GuardOptions,
+    host: string,
+  ): Promise<Guarded<HostDrainOutcome>> {
+    const { changeRisks, hostDrains } = this.#deps
+    const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
+    const edit = (instance: Instance): Instance => undrain(instance, HOST_MARK)
+    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, edit)
+    return this.#run(grant, query, assess, (own) => hostDrains.end(own, host))
+  }
+
+  async setNamespaceAlias(
+    grant: Grant<AdminAction>,
+    options: GuardOptions,
+    { id, alias, check }: AliasRequest,
+  ): Promise<Guarded<Awaited<ReturnType<Namespaces['setAlias']>>>> {
+    const { changeRisks, namespaces, durable } = this.#deps
+    const query = changeRisks.createQuery({ ...options, kind: 'other' })
+    await durable.afterSync(grant, () => undefined)
+    const assess = (): Promise<RiskReport> => changeRisks.ofNamespaceAlias(grant, query, id, alias)
+    return this.#run(grant, query, assess, (own) => namespaces.setAlias(own, id, alias, check))
+  }
+
+  /** Judges and writes a change that needs no trial. */
+  async #run<W extends Action, Outcome>(
+    grant: Grant<W>,
+    query: RiskQuery,
+    assess: () => Promise<RiskReport>,
+    write: (grant: Grant<W>) => MaybePromise<Outcome>,
+  ): Promise<Guarded<Outcome>> {
+    if (!mayBeRefused(query)) {
+      const report = await tryAssessing(assess)
+      return { report, outcome: await write(grant) }
+    }
+    return this.#deps.guard.run(grant, async () => {
+      const report = throwIfRefused(await assess())
+      return { write: async (own) => ({ report, outcome: await write(own) }) }
+    })
+  }
+
+  #toChange<Outcome>(edit: ServiceEdit<Outcome>): Change<WriteService, Outcome> {
+    const { naming } = this.#deps
+    const { addresses } = edit
+    let latest: Forecast | undefined
+    const forecastOf = (grant: Grant<WriteService>): Forecast => {
+      const before = naming.find(grant)
+      if (latest !== undefined && latest.before === before) return latest
+      return forecastEdit(grant.action.service, before, edit)
+    }
+    return {
+      sync: async (grant) =>
+        addresses === undefined
+          ? naming.afterSync(grant, () => undefined)
+          : naming.withTargets(grant, addresses, () => undefined),
+      forecast: (grant) => Promise.resolve([(latest = forecastOf(grant))]),
+      write: async (grant) => edit.write(grant),
+    }
+  }
+}
+
+interface AliasRequest {
+  readonly id: NamespaceId
+  /** Undefined to remove the alias. */
+  readonly alias: string | undefined
+  /** Receives the stored alias, and throws to refuse the change. */
+  readonly check: (before: string | undefined) => void
+}

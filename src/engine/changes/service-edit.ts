@@ -1,0 +1,35 @@
+import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
+import { emptyService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import { applyIntent, type IntendedChange } from '../../core/routing/impact.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
+import type { Forecast } from '../releases/service-plan.ts'
+import type { MaybePromise } from '../store/store-client.ts'
+
+/** A change of one service. */
+export interface ServiceEdit<Outcome> {
+  /**
+   * The instances that the edit changes, if it changes nothing else. While all of them are
+   * ephemeral, the edit needs no quorum.
+   */
+  readonly addresses?: readonly InstanceAddress[] | undefined
+  /** The password that the request sends with a new check. */
+  readonly password?: string | undefined
+  /** Describes the edit of the service as it is now. A missing service is passed as an empty one. */
+  intend(service: RegistryService): IntendedChange | 'deletion'
+  /** Makes the edit with the given grant. It may be called again after a conflict. */
+  write(grant: Grant<WriteService>): MaybePromise<Outcome>
+}
+
+export function forecastEdit(
+  ref: ServiceRef,
+  before: RegistryService | undefined,
+  edit: ServiceEdit<unknown>,
+): Forecast {
+  // A new service leaves its name to the service that has it.
+  const service = before ?? { ...emptyService(ref), yields: true }
+  const intent = edit.intend(service)
+  const after = intent === 'deletion' ? undefined : applyIntent(service, intent)
+  const givenPasswords = edit.password === undefined ? [] : [edit.password]
+  return { ref, before, after, triesGainers: false, takenNames: [], givenPasswords }
+}

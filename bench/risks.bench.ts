@@ -9,7 +9,7 @@ import { TestServer } from '../test/support/server.ts'
 
 const [count = '100000', command] = process.argv.slice(2)
 const ROUNDS = 501
-const PREVIEW = 'dryRun=true&risks=true'
+const PREVIEW = 'dryRun=true'
 const DEFINITIONS = JSON.stringify([{ serviceName: 's0', definition: '{"route":"a=b"}' }])
 const CHANGES = {
   'delete a record': `DELETE /cairn/v1/record?name=h0.kept.example&${PREVIEW}`,
@@ -46,7 +46,7 @@ async function start(records: number, services: number): Promise<TestServer> {
   })
   const apex = '$ORIGIN kept.example.\n$TTL 60\n@ SOA ns admin 1 1h 1h 1w 5\n@ NS h0\n'
   const content = apex + lines.join('')
-  for (const query of ['dryRun=true', PREVIEW, '']) {
+  for (const query of [PREVIEW, '']) {
     const ms = await time(() => send(server, `POST /cairn/v1/records/import?${query}`, { content }))
     console.log(`import of ${records} records ${query}: ${ms.toFixed(0)} ms`)
   }
@@ -74,6 +74,6 @@ for (const [name, line] of Object.entries(CHANGES)) {
 }
 upstream.isDead = true
 const ms = await time(() =>
-  send(small, 'POST /cairn/v1/record?name=a.dead.example&values=b.dead.example&risks=true'),
+  send(small, 'POST /cairn/v1/record?name=a.dead.example&values=b.dead.example'),
 )
 console.log(`a change beside a dead upstream server: ${ms.toFixed(0)} ms`)

@@ -6,9 +6,8 @@ import {
   needsTrial,
   planRollout,
   type Candidate,
-  type TrialOutcome,
 } from '../../../src/core/definitions/rollout.ts'
-import { findStagingObstacle } from '../../../src/core/definitions/staging.ts'
+import type { TrialOutcome } from '../../../src/core/definitions/trial.ts'
 import { PENDING_HEALTH } from '../../../src/core/health/health-precedence.ts'
 import { parseClusterName, parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
@@ -38,6 +37,7 @@ interface Row {
   readonly atStart?: Version
   readonly accepts?: string
   readonly takes?: string
+  readonly isStrict?: true
   readonly expected: string
 }
 
@@ -60,7 +60,6 @@ const V1 = { route: 'v=1' }
 const V2 = { route: 'v=2' }
 const OTHER_CHECK = { check: { type: 'http' } }
 const NO_CHECK = { check: { type: 'none' } }
-const ROLES = { route: 'role=primary', check: { type: 'redis' } }
 const canary = (percent: number): object => ({ split: { 'v=2': percent } })
 
 function settingsOf(policy: object): ServiceSettings {
@@ -94,19 +93,20 @@ function letterOf({ ip }: Instance): string {
   return String.fromCharCode(Number(ip.split('.').at(-1)))
 }
 
-/** Returns `no trial`, `ready`, `needs_check`, or the instances and selectors that are awaited. */
-function judge({ before, after, failing = '', atStart = before, accepts, takes }: Row): string {
+/** Returns `no trial`, `ready`, or the instances and selectors that are awaited. */
+function judge(row: Row): string {
+  const { before, after, failing = '', atStart = before, accepts, takes, isStrict = false } = row
   const plan = (
     version: Version,
     startingKeys?: ReturnType<typeof planRollout>['startingKeys'],
   ) => {
     const stored = build(version)
     const changed = build(after, stored)
-    const facts = { before: stored.settings, after: changed.settings }
     return planRollout({
       before: stored,
       after: changed,
-      canStage: !findStagingObstacle({ ...facts, fitsOneWrite: true, takesName: false }),
+      triesGainers: true,
+      isStrict,
       takenNames: takes === undefined ? [] : [takes],
       isAccepted: (label) => (label ?? 'shop') === accepts,
       startingKeys,
@@ -116,11 +116,10 @@ function judge({ before, after, failing = '', atStart = before, accepts, takes }
   if (!needsTrial(rollout)) return 'no trial'
   const outcomeOf = (candidate: Candidate): TrialOutcome => {
     if (candidate.check === undefined) return 'unchecked'
-    if (!candidate.isRegistered) return 'untried'
     return failing.includes(letterOf(candidate.instance)) ? 'failed' : 'passed'
   }
-  const { state, awaitedKeys, emptyGroups } = judgeRollout(rollout, outcomeOf)
-  if (state !== 'waiting') return state
+  const { isReady, awaitedKeys, emptyGroups } = judgeRollout(rollout, outcomeOf)
+  if (isReady) return 'ready'
   const letters = rollout.candidates
     .filter((candidate) => awaitedKeys.has(candidate.instance.key))
     .map((candidate) => letterOf(candidate.instance))
@@ -163,44 +162,52 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   'a name that fails open': {
     'gets a dead replacement': {
-      before: 'a down, b staged pending',
-      after: 'b',
-      failing: 'ab',
-      expected: 'awaits b',
-    },
-    'gets a replacement that is not staged yet': {
       before: 'a down',
       after: 'b',
+      failing: 'ab',
+      expected: 'no trial',
+    },
+    'gets a dead replacement in the strict mode': {
+      before: 'a down',
+      after: 'b',
+      failing: 'ab',
+      isStrict: true,
       expected: 'awaits b',
     },
-    'gets a working replacement': { before: 'a down, b staged', after: 'b', expected: 'ready' },
+    'gets a working replacement in the strict mode': {
+      before: 'a down',
+      after: 'b',
+      isStrict: true,
+      expected: 'ready',
+    },
     'gets another instance': { before: 'a down', after: 'a, b', expected: 'no trial' },
     'loses one of its dead instances': {
       before: 'a down, b down',
       after: 'a',
       expected: 'no trial',
     },
-    'gets a mistyped selector': {
+    'gets a mistyped selector in the strict mode': {
+      isStrict: true,
       before: ['a v=1 down', V1],
       after: ['a v=1', V2],
       expected: 'awaits v=2',
     },
     'is not one whose policy forbids that': {
+      isStrict: true,
       before: ['a down', { fail_open: false }],
       after: ['b', { fail_open: false }],
       expected: 'no trial',
     },
   },
   'rule 1, new instances': {
-    'are not staged yet': { before: 'a', after: 'b', expected: 'awaits b' },
-    'have passed': { before: 'a, b staged, c staged', after: 'b, c', expected: 'ready' },
-    'have passed, and are not healthy yet': {
-      before: 'a, b staged pending',
-      after: 'b',
-      expected: 'awaits b',
+    'have passed': { before: 'a', after: 'b, c', expected: 'ready' },
+    'were left staged by 0.11.0, and pass': {
+      before: 'a, b staged, c staged pending',
+      after: 'b, c',
+      expected: 'ready',
     },
     'include a dead one': {
-      before: 'a, b staged, c staged pending',
+      before: 'a',
       after: 'b, c',
       failing: 'c',
       expected: 'awaits c',
@@ -212,7 +219,7 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       expected: 'awaits c',
     },
     'replace one of two': {
-      before: 'a, b, c staged pending',
+      before: 'a, b',
       after: 'a, c',
       failing: 'c',
       expected: 'awaits c',
@@ -233,7 +240,7 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       expected: 'ready',
     },
     'are a canary with its share': {
-      before: 'a, b v=2 staged pending',
+      before: 'a',
       after: ['a, b v=2', canary(5)],
       failing: 'b',
       expected: 'awaits b',
@@ -377,20 +384,20 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       expected: 'ready',
     },
     'is the only one that the new instances pass': {
-      before: 'a, b staged pending',
+      before: 'a',
       after: ['b', OTHER_CHECK],
-      expected: 'needs_check',
+      expected: 'ready',
     },
     'is not saved while one new instance fails it': {
-      before: 'a, b staged pending, c staged pending',
+      before: 'a',
       after: ['b, c', OTHER_CHECK],
       failing: 'c',
       expected: 'awaits c',
     },
     'is none, which ends the pending state': {
-      before: 'a, b staged pending',
+      before: 'a',
       after: ['b', NO_CHECK],
-      expected: 'needs_check',
+      expected: 'ready',
     },
     'is none, which revives no failed instance': {
       before: ['a v=1, b v=2 down', V1],
@@ -404,26 +411,4 @@ describe.each(Object.entries(TABLES))('%s', (_, rows) => {
   test.each(Object.entries(rows))('%s', (_name, row) => {
     expect(judge(row)).toBe(row.expected)
   })
-})
-
-test.each([
-  ['a plain replacement', {}, {}, {}, undefined],
-  ['a new check', {}, OTHER_CHECK, {}, undefined],
-  ['a database check without a role route', {}, { check: ROLES.check }, {}, undefined],
-  ['a role route', ROLES, ROLES, {}, 'roles'],
-  ['a role route that is added', {}, ROLES, {}, 'roles'],
-  ['a role route that is removed', ROLES, {}, {}, 'roles'],
-  ['a role route of an extra name', {}, { names: { ro: 'role=replica' } }, {}, 'roles'],
-  ['many instances', V1, V1, { fitsOneWrite: false }, undefined],
-  ['many instances and a new route', V1, V2, { fitsOneWrite: false }, 'size'],
-  ['a new service with a taken name', {}, {}, { takesName: true }, 'name'],
-])('the obstacle to staging %s', (_, before, after, facts, expected) => {
-  const settings = { before: settingsOf(before), after: settingsOf(after) }
-  const obstacle = findStagingObstacle({
-    ...settings,
-    fitsOneWrite: true,
-    takesName: false,
-    ...facts,
-  })
-  expect(obstacle).toBe(expected)
 })

@@ -3,7 +3,8 @@ import { Explainer } from '../../../src/core/dns/explain/explainer.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { Instances } from '../../../src/core/registry/instances.ts'
 import { DEFAULT_SETTINGS, emptyService } from '../../../src/core/registry/state.ts'
-import { findNamesAtRisk } from '../../../src/core/routing/impact.ts'
+import { compareServices } from '../../../src/core/risks/service-impact.ts'
+import { applyIntent } from '../../../src/core/routing/impact.ts'
 import { deriveStatuses } from '../../../src/core/routing/name-status.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { at, DnsFixture } from '../dns/answer/fixture.ts'
@@ -57,11 +58,11 @@ test.each([
 test('a promotion and a drain name the sites that they would newly harm', () => {
   const service = buildService('only', 'v=2:10', 'east east+v2 west north+dead')
   const canary = { action: 'promote', selector: '' } as const
-  expect(findNamesAtRisk(service, { edit: (each) => each, canary }, CONTEXT).sitesAtRisk).toEqual([
+  expect(compareServices(service, applyIntent(service, { canary }), CONTEXT).sitesAtRisk).toEqual([
     { site: 'west', reason: 'site_unserved' },
   ])
   const drain = { edit: (each: Instance) => ({ ...each, enabled: each.ip !== '172.16.0.1' }) }
-  expect(findNamesAtRisk(service, drain, CONTEXT).sitesAtRisk).toEqual([
+  expect(compareServices(service, applyIntent(service, drain), CONTEXT).sitesAtRisk).toEqual([
     { site: 'east', reason: 'site_on_canary' },
   ])
 })

@@ -1,3 +1,4 @@
+import { PLAIN } from '../releases/release.ts'
 import { expect, test } from 'vitest'
 import type { Action } from '../../../src/engine/auth/actions.ts'
 import type { Grant } from '../../../src/engine/auth/authorizer.ts'
@@ -26,7 +27,7 @@ test('a name whose use is unknown is only counted if the caller may not read it'
       name.endsWith('.nacos.') ? { ref: ref(name.replace('.nacos.', '')) } : name,
   } as unknown as FoundRisks
 
-  expect(await reportRisks(deps, grant, found)).toMatchObject({
+  expect(await reportRisks(deps, grant, PLAIN, found)).toMatchObject({
     unobservedNames: 4,
     unknownUses: [
       { name: 'open.nacos', reason: REASON },

@@ -1,5 +1,5 @@
+import { release } from '../releases/release.ts'
 import { expect, test, vi } from 'vitest'
-import { parseDefinition } from '../../../src/core/definitions/parse-definition.ts'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
 import { parseClusterName } from '../../../src/core/registry/ids.ts'
@@ -12,7 +12,6 @@ import { toWrite } from '../grants.ts'
 
 const DB = ref('db')
 const OTHER = ref('other')
-const LIMITS = { keysMax: 64, bytesMax: 4_096 }
 const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
 const REPLICA: ProbeResult = { ...PASSED, role: 'replica' }
 const REFUSED: ProbeResult = { outcome: 'failed', error: 'refused' }
@@ -230,9 +229,7 @@ async function apply(
   isPrune = true,
 ): Promise<readonly string[]> {
   const file = { instances: hosts.map(address), check: { type: 'redis' }, route: 'role=primary' }
-  const { definition } = parseDefinition(file, LIMITS)
-  const request = { definition, owner: 'ops', isPrune, isForce: false, limits: LIMITS }
-  return (await member.definitions.apply(toWrite(of), request)).notes
+  return (await release(member, of, file, { isPrune, acceptsAll: true }))?.notes ?? []
 }
 
 test('the name follows an address that a service file replaces, and follows back', async () => {

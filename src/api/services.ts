@@ -297,7 +297,7 @@ export interface ServiceDeletionResponse extends GuardJson {
   readonly instances: readonly Pick<InstanceJson, 'ip' | 'port' | 'cluster'>[]
 }
 
-export interface ThresholdResponse {
+export interface ThresholdResponse extends GuardJson {
   readonly protectThreshold: number
 }
 

@@ -68,6 +68,7 @@ export type ErrorReason =
   | 'superseded'
   | 'tls_required'
   | 'user_exists'
+  | 'service_exists'
   | 'unlisted'
   | 'write_refused'
   | 'wildcard_alias'

@@ -40,6 +40,7 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   bad_key_name: '“$1”不是有效的密钥名称，请使用 dhcp 这样的域名。',
   key_in_settings: 'dns.tsig_keys 中已有密钥 $1。',
   pattern_outside: '$1 不匹配 $2 中的任何名称，请写出完整名称。',
+  service_exists: '服务 $1 已存在。',
   user_exists: '用户 $1 已存在。',
   no_user: '用户 $1 不存在。',
   last_admin: '$1 是最后一个可登录的管理员，请先添加其他管理员。',
@@ -76,8 +77,6 @@ export const BY_REASON: Readonly<Record<string, string>> = {
 } satisfies Record<Exclude<ErrorReason, UnwordedReason>, string>
 
 const BY_NACOS_CODE: Readonly<Record<number, string>> = {
-  21003: '实例不存在。',
-  21007: '服务已存在。',
   22002: '命名空间已存在。',
 }
 

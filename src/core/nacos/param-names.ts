@@ -177,6 +177,7 @@ type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo
 type CheckParam =
   | 'check'
   | 'dryRun'
+  | 'create'
   | 'files'
   | 'secret'
   | 'pending'
@@ -268,6 +269,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   check: 24_576,
   expected: 32_768,
   dryRun: SHORT,
+  create: SHORT,
   definition: BY_SETTING,
   acceptAll: SHORT,
   safe: SHORT,

@@ -30,7 +30,12 @@ import type { Forecast } from '../releases/service-plan.ts'
 import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import { toInstanceDeletion, toServiceDeletion, type InstanceDeletion } from './deletions.ts'
-import { toPolicyEdit, type PolicyEdit, type PolicyOutcome } from './policy-edit.ts'
+import {
+  toPolicyEdit,
+  toServiceCreation,
+  type PolicyEdit,
+  type PolicyOutcome,
+} from './policy-edit.ts'
 import { forecastEdit, type ServiceEdit } from './service-edit.ts'
 
 export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
@@ -69,6 +74,10 @@ export class GuardedChanges {
 
   ofPolicy(edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
     return toPolicyEdit(this.#deps.naming, edit)
+  }
+
+  ofServiceCreation(grant: Grant<WriteService>, edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
+    return toServiceCreation(this.#deps.naming, grant, edit)
   }
 
   /** Edits a service. If the edit changes a check, that is tried first. */

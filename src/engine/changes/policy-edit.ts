@@ -3,8 +3,16 @@ import { setCheck, type CheckChange } from '../../core/registry/checkers/check-u
 import { passwordOf } from '../../core/registry/checkers/checker.ts'
 import { isSameMetadata, type Metadata } from '../../core/registry/instance.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
-import type { RegistryService, ServiceSettings } from '../../core/registry/state.ts'
+import {
+  emptyService,
+  type RegistryService,
+  type ServiceRef,
+  type ServiceSettings,
+} from '../../core/registry/state.ts'
 import { rejectNewNegation } from '../../core/routing/selector-warnings.ts'
+import { CairnError } from '../../kernel/errors.ts'
+import type { WriteService } from '../auth/actions.ts'
+import type { Grant } from '../auth/authorizer.ts'
 import { rejectInvalid } from '../naming/metadata-edits.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { CheckRequest } from '../naming/service-admin.ts'
@@ -42,6 +50,36 @@ export function toPolicyEdit(naming: Naming, edit: PolicyEdit): ServiceEdit<Poli
       return outcome
     },
   }
+}
+
+/** Creates a service with its policy in one write. */
+export function toServiceCreation(
+  naming: Naming,
+  requester: Grant<WriteService>,
+  edit: PolicyEdit,
+): ServiceEdit<PolicyOutcome> {
+  return {
+    password: passwordOf(edit.check?.input?.checker),
+    intend(service) {
+      // Otherwise the check would be tried on the instances of somebody else's service.
+      if (naming.find(requester) !== undefined) throw serviceExists(service.ref)
+      return { editSettings: () => editPolicy(service, edit).settings }
+    },
+    async write(grant) {
+      const ref = grant.action.service
+      const outcome = editPolicy(emptyService(ref), edit)
+      if ((await naming.services.createService(grant, outcome.settings)) === 'exists')
+        throw serviceExists(ref)
+      return { ...outcome, isChanged: true }
+    },
+  }
+}
+
+function serviceExists({ name }: ServiceRef): CairnError {
+  return new CairnError('already_exists', `service ${name} already exists`, {
+    reason: 'service_exists',
+    values: [name],
+  })
 }
 
 /** Returns a service's settings after an edit. Throws if the result is invalid. */

@@ -59,12 +59,12 @@ export class ServiceAdmin {
 
   createService(
     grant: Grant<WriteService>,
-    fields: ServiceFields,
+    fields: ServiceFields & Partial<ServiceSettings>,
   ): MaybePromise<'created' | 'exists'> {
     const ref = grant.action.service
     return this.#write(grant, () => {
       if (this.#service(ref) !== undefined) return { outcome: 'exists' }
-      const settings = { ...fields, clusters: DEFAULT_SETTINGS.clusters }
+      const settings = { clusters: DEFAULT_SETTINGS.clusters, ...fields }
       return { changes: [this.#declare(grant, settings)], outcome: 'created' }
     })
   }

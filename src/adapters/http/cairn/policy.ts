@@ -1,4 +1,4 @@
-import { optionalParam } from '../../../core/nacos/params.ts'
+import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { parseMetadata } from '../../../core/nacos/parse-metadata.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { NO_METADATA } from '../../../core/registry/instance.ts'
@@ -24,12 +24,16 @@ export function policyEndpoint(deps: HttpDeps): AnyEndpoint {
         metadata: metadata === '' ? NO_METADATA : parseMetadata(metadata, limits.metadata),
         check: parseCheckEdit(params),
         protectThreshold: threshold === '' ? undefined : parseThreshold(threshold),
+        isCreation: booleanParam(params, 'create', false),
         begin: parseRelease(http),
       }
     },
     access: writesService,
-    async handle({ begin, ...policy }, grant) {
-      const edit = guardedChanges.ofPolicy({ ...policy, limits: limits.metadata })
+    async handle({ begin, isCreation, ...fields }, grant) {
+      const policy = { ...fields, limits: limits.metadata }
+      const edit = isCreation
+        ? guardedChanges.ofServiceCreation(grant, policy)
+        : guardedChanges.ofPolicy(policy)
       const result = await guardedChanges.editService(grant, begin('other'), edit)
       const { isChanged, check: update } = result.outcome
       return jsonReply({

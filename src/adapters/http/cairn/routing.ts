@@ -7,6 +7,7 @@ import { invalid } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
+import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -51,20 +52,27 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
  * Returns the endpoint that sets a service's protect threshold. Unlike Nacos' PUT /service, it
  * keeps the service's metadata and selector.
  */
-export function thresholdEndpoint({ naming }: HttpDeps): AnyEndpoint {
-  return apiEndpoint({
+export function thresholdEndpoint(deps: HttpDeps): AnyEndpoint {
+  const { naming, guardedChanges } = deps
+  return guardedEndpoint(deps, {
     route: 'PUT /service/threshold',
-    parse({ params }) {
-      const protectThreshold = parseThreshold(requiredParam(params, 'protectThreshold'))
-      return { ref: parseServiceRef(params), protectThreshold, check: parsePrecondition(params) }
-    },
+    parse: (http) => ({
+      protectThreshold: parseThreshold(requiredParam(http.params, 'protectThreshold')),
+      ref: parseServiceRef(http.params),
+      check: parsePrecondition(http.params),
+      begin: parseGuard(http),
+    }),
     access: writesService,
-    async handle({ protectThreshold, check }, grant) {
-      const outcome = await naming.services.updateService(grant, { protectThreshold }, (before) =>
-        check({ protectThreshold: before.protectThreshold }),
-      )
-      if (outcome === 'not_found') throw serviceNotFound()
-      return jsonReply({ protectThreshold })
+    async handle({ protectThreshold, check, begin }, grant) {
+      const result = await guardedChanges.editService(grant, begin('other'), {
+        intend: () => ({ editSettings: (before) => ({ ...before, protectThreshold }) }),
+        write: (own) =>
+          naming.services.updateService(own, { protectThreshold }, (before) =>
+            check({ protectThreshold: before.protectThreshold }),
+          ),
+      })
+      if (result.outcome === 'not_found') throw serviceNotFound()
+      return jsonReply({ protectThreshold, ...guardToJson(deps, grant, result) })
     },
   })
 }

@@ -26,3 +26,21 @@ test.for([
     400, 200, 409, 200,
   ])
 })
+
+test('PUT service/policy creates a service only if asked to, and never replaces one', async () => {
+  await using fixture = new HttpFixture()
+  const put = async (form: string): Promise<number> =>
+    (await fixture.request('PUT /cairn/v1/service/policy', `${SERVICE}&${form}`)).status
+  expect([
+    await put('protectThreshold=0.1'),
+    await put('create=true&metadata={"dns.ttl":"never"}'),
+    await put('create=true&protectThreshold=0.5&clusterName=c&check={"type":"http"}'),
+    await put('create=true&protectThreshold=0.9'),
+  ]).toEqual([404, 400, 200, 409])
+  const read = async (path: string): Promise<unknown> =>
+    JSON.parse(await fixture.text(`GET /cairn/v1/${path}?${SERVICE}`))
+  expect(await read('service')).toMatchObject({ protectThreshold: 0.5 })
+  expect(await read('service/checks')).toMatchObject({
+    clusters: [{ cluster: 'c', check: { type: 'http' } }],
+  })
+})

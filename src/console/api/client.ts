@@ -1,4 +1,5 @@
 import { signal } from '@preact/signals'
+import type { GuardJson } from '../../api/risks.ts'
 import type { ApiBodies } from '../../api/routes.ts'
 import { splitRoute, type AnyRoute, type Responses, type StreamRoute } from './routes.ts'
 import { sessionSecret } from './session.ts'
@@ -13,10 +14,13 @@ export class ApiRequestError extends Error {
   readonly values: readonly string[]
   /** The `code` of an error in the format of Nacos' v2 and v3 APIs. */
   readonly nacosCode: number | undefined
+  /** The risks and trials for which the server's guard has refused a change. */
+  readonly refusal: GuardJson | undefined
 
   constructor(status: number, message: string, detail: Partial<ApiRequestError> = {}) {
     super(message)
     this.nacosCode = detail.nacosCode
+    this.refusal = detail.refusal
     this.reason = detail.reason
     this.values = detail.values ?? []
     this.status = status
@@ -62,34 +66,38 @@ export function authorizedUrl(route: StreamRoute, params: ApiParams): string {
   return buildApiUrl(route, { ...params, sessionSecret: sessionSecret.value })
 }
 
+type RequestOptions = Pick<Init, 'headers' | 'signal'>
+
 /** Sends a request with form-encoded parameters, and returns the parsed, unvalidated response. */
 export async function callRoute<Route extends Exclude<keyof Responses, keyof ApiBodies>>(
   route: Route,
   params: ApiParams = {},
-  headers: Readonly<Record<string, string>> = {},
+  options: RequestOptions = {},
 ): Promise<Responses[Route]> {
-  return parseResponse(await sendForm(route, params, headers))
+  return parseResponse(await sendForm(route, params, options))
 }
 
 function sendForm(
   route: AnyRoute,
   params: ApiParams,
-  headers: Init['headers'] = {},
+  options: RequestOptions = {},
 ): Promise<Response> {
   const { method, path } = splitRoute(route)
   // Some proxies drop the body of a DELETE request.
   return method === 'GET' || method === 'DELETE'
-    ? call(buildApiUrl(route, params), { method, headers })
-    : call(path, { method, headers, body: formOf(params) })
+    ? call(buildApiUrl(route, params), { ...options, method })
+    : call(path, { ...options, method, body: formOf(params) })
 }
 
 export async function sendJson<Route extends keyof ApiBodies>(
   route: Route,
   value: ApiBodies[Route],
+  query: ApiParams = {},
 ): Promise<Responses[Route]> {
-  const { method, path } = splitRoute(route)
+  const { method } = splitRoute(route)
   const headers = { 'content-type': 'application/json' }
-  return parseResponse(await call(path, { method, headers, body: JSON.stringify(value) }))
+  const body = JSON.stringify(value)
+  return parseResponse(await call(buildApiUrl(route, query), { method, headers, body }))
 }
 
 /** Uploads a file as a multipart form. */
@@ -184,12 +192,15 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   if (isOfSession && response.status === 403 && url !== buildApiUrl('GET /me')) await checkSession()
   const status =
     response.status === 403 && isOfSession && isSignedOut.peek() ? 401 : response.status
-  const { message, nacosCode } = parseErrorBody(await response.text())
+  const body = await response.text()
+  const { message, nacosCode } = parseErrorBody(body)
   const reason = response.headers.get(REASON_HEADER) ?? undefined
   const values = decodeErrorValues(response.headers.get(VALUES_HEADER))
   // The server has not processed a request that was queued while its process was paused.
   if (tries > 1 && reason === 'late') return call(url, init, tries - 1)
-  throw new ApiRequestError(status, message, { reason, values, nacosCode })
+  const isRefusal = reason === 'at_risk' || reason === 'not_ready'
+  const refusal: GuardJson | undefined = isRefusal ? JSON.parse(body) : undefined
+  throw new ApiRequestError(status, message, { reason, values, nacosCode, refusal })
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {

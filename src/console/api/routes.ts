@@ -7,11 +7,12 @@ export interface NacosNamespace {
   readonly namespaceDesc: string
 }
 
-/** The writes that the console sends to the Nacos API. It does not read their responses. */
+/**
+ * The writes that the console sends to the Nacos API. It does not read their responses. No change of
+ * a service or an instance belongs here, because that API has no guard.
+ */
 type NacosWrite =
-  | `${'POST' | 'PUT' | 'DELETE'} /nacos/v3/admin/${'core/namespace' | 'ns/service'}`
-  | 'PUT /nacos/v3/admin/ns/instance/partial'
-  | 'DELETE /nacos/v3/admin/ns/instance'
+  | `${'POST' | 'PUT' | 'DELETE'} /nacos/v3/admin/core/namespace`
   | 'POST /nacos/v3/admin/cs/config'
   | `DELETE /nacos/v3/admin/cs/config${'' | '/batch' | '/beta'}`
 

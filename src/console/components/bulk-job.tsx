@@ -20,7 +20,7 @@ const CONCURRENCY = 3
 const running = signal<Job | undefined>(undefined)
 
 /** The items that a bulk job completed, and the message of its first error. */
-interface BulkResult<Item> {
+export interface BulkResult<Item> {
   readonly done: readonly Item[]
   readonly error: string | undefined
 }

@@ -10,7 +10,7 @@ interface Question {
   readonly warnings?: readonly string[]
 }
 
-interface ConfirmOptions extends Question {
+export interface ConfirmOptions extends Question {
   /** The label of the confirm button. */
   readonly confirmText: string
 }
@@ -18,11 +18,16 @@ interface ConfirmOptions extends Question {
 interface ChoiceOptions extends Question {
   /** The labels of the buttons that follow Cancel. */
   readonly choices: readonly string[]
+  /** Set to show that the server is still at work. */
+  readonly isWaiting?: boolean
 }
 
 interface PendingChoice extends ChoiceOptions {
   readonly answer: (choice?: string) => void
 }
+
+/** Waits shorter than this show no dialog, which would only flash. */
+const WAIT_DELAY_MS = 300
 
 const pending = signal<PendingChoice | undefined>(undefined)
 
@@ -49,6 +54,26 @@ export function choiceDialog(options: ChoiceOptions): Promise<string | undefined
   })
 }
 
+/**
+ * Shows a dialog until `work` has succeeded or failed, and then resolves to true. Resolves to false
+ * as soon as the user cancels.
+ */
+export function waitDialog(question: Question, work: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve) => {
+    let shown: PendingChoice | undefined
+    const timer = setTimeout(() => {
+      void choiceDialog({ ...question, choices: [], isWaiting: true }).then(() => resolve(false))
+      shown = pending.value
+    }, WAIT_DELAY_MS)
+    const end = (): void => {
+      clearTimeout(timer)
+      resolve(true)
+      if (pending.value === shown) shown?.answer()
+    }
+    work.then(end, end)
+  })
+}
+
 export function ConfirmDialogHost() {
   const dialog = useRef<HTMLDialogElement>(null)
   const { value } = pending
@@ -60,6 +85,7 @@ export function ConfirmDialogHost() {
     <dialog ref={dialog} aria-labelledby="question" onClose={() => value.answer()}>
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
+      {value.isWaiting && <progress aria-labelledby="question" />}
       <WarningList warnings={value.warnings} />
       <div class="actions">
         <Button text={shellTexts().cancel} onClick={() => value.answer()} />
@@ -68,6 +94,8 @@ export function ConfirmDialogHost() {
             key={choice}
             variant="danger"
             text={choice}
+            // A refusal can take the place of the question that the first click has answered.
+            ignoresSecondClick
             onClick={() => value.answer(choice)}
           />
         ))}

@@ -1,7 +1,11 @@
-import type { Risk } from '../../api/risks.ts'
+import type { Risk, TriedInstanceJson } from '../../api/risks.ts'
 import { defineTexts, number } from '../i18n.ts'
 
 type Sentences = Readonly<Record<Risk['kind'], (risk: Risk, lastLookup: string) => string>>
+
+type TrialSentences = Readonly<
+  Record<TriedInstanceJson['outcome'], (address: string, cause: string) => string>
+>
 
 const ENGLISH: Sentences = {
   no_healthy_instance: ({ name, target }) =>
@@ -40,6 +44,9 @@ const ENGLISH: Sentences = {
     target
       ? `Secondaries of ${target} would lose the names of ${name}.`
       : `Secondaries would have no address for ${name}, because they get no ALIAS.`,
+  primary_removed: ({ name }) =>
+    `${name} would lose its recorded primary. ` +
+    'First switch the database over, or make another server the primary.',
 }
 
 const CHINESE: Sentences = {
@@ -73,6 +80,24 @@ const CHINESE: Sentences = {
     target
       ? `${target} 的辅助服务器将失去 ${name} 下的域名。`
       : `辅助服务器收不到 ALIAS，因此将没有 ${name} 的地址。`,
+  primary_removed: ({ name }) =>
+    `${name} 将失去已记录的主库。请先完成主从切换，或将另一台服务器设为主库。`,
+}
+
+const ENGLISH_TRIALS: TrialSentences = {
+  failed: (address, cause) => `${address} fails the new check: ${cause}.`,
+  passing: (address) => `${address} has not passed the new check often enough yet.`,
+  passed: (address) => `${address} has passed the new check, but is not healthy yet.`,
+  unchecked: (address) => `${address} is unhealthy, and the new check cannot run on it.`,
+  untried: (address) => `${address} has no result yet.`,
+}
+
+const CHINESE_TRIALS: TrialSentences = {
+  failed: (address, cause) => `${address} 未通过新的检查：${cause}。`,
+  passing: (address) => `${address} 连续通过新检查的次数还不够。`,
+  passed: (address) => `${address} 已通过新的检查，但尚未恢复健康。`,
+  unchecked: (address) => `${address} 不健康，且无法对其执行新的检查。`,
+  untried: (address) => `${address} 还没有检查结果。`,
 }
 
 export const riskTexts = defineTexts(
@@ -86,6 +111,21 @@ export const riskTexts = defineTexts(
     unchecked: (count: number) =>
       `Names that were not compared with the upstream servers: ${number(count)}.`,
     failed: 'Cairn could not work out what this change would break.',
+    refused: 'Cairn has refused the change. To make it anyway, accept these risks.',
+    acceptsAll:
+      'If you continue, you accept every risk of this change, also those not listed here.',
+    trying: 'Trying the new check',
+    tryingDetail: (seconds: number) =>
+      'Cairn saves the check once the healthy instances have passed it, and waits up to ' +
+      `${seconds} s for that. Cancel to keep the current check.`,
+    notReady: 'The new check has not passed',
+    notReadyDetail:
+      'Cairn has kept the current check. If you save anyway, the instances that fail become unhealthy.',
+    saveAnyway: 'Save anyway',
+    trials: ENGLISH_TRIALS,
+    emptyGroup: (name: string, selector: string) =>
+      `${name} has no ready instance with ${selector}.`,
+    moreTrials: (count: number) => `Further instances: ${number(count)}.`,
   },
   {
     title: '此变更存在风险',
@@ -95,5 +135,16 @@ export const riskTexts = defineTexts(
     unobserved: (count) => `有 ${number(count)} 个域名在过去 24 小时内的使用情况未知。`,
     unchecked: (count) => `有 ${number(count)} 个域名未与上游服务器比对。`,
     failed: 'Cairn 无法判断此变更的影响。',
+    refused: 'Cairn 已拒绝此变更。如仍要执行，请接受以下风险。',
+    acceptsAll: '继续即表示接受此变更的全部风险，包括未在此列出的风险。',
+    trying: '正在试运行新的检查',
+    tryingDetail: (seconds) =>
+      `健康实例通过新的检查后，Cairn 才会保存，最多等待 ${seconds} 秒。取消则保留当前的检查。`,
+    notReady: '新的检查未通过',
+    notReadyDetail: 'Cairn 保留了当前的检查。如果仍然保存，未通过的实例将变为不健康。',
+    saveAnyway: '仍然保存',
+    trials: CHINESE_TRIALS,
+    emptyGroup: (name, selector) => `${name} 没有符合 ${selector} 的就绪实例。`,
+    moreTrials: (count) => `另有 ${number(count)} 个实例。`,
   },
 )

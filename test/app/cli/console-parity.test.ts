@@ -5,9 +5,8 @@ import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 
 /** The command for each write request of the console. */
 const COMMANDS: Readonly<Record<string, string>> = {
-  'POST ns/service': 'service add web',
-  'PUT ns/service': 'service set web protect_threshold=0.5 metadata.team=shop',
-  'DELETE ns/service': 'service delete web',
+  'PUT service/policy': 'service add web',
+  'DELETE service': 'service delete web',
   'PUT service/metadata': 'service set web ttl=5s metadata.team=shop',
   'PUT service/threshold': 'service set web protect_threshold=0.5',
   'PUT service/check': 'service set web check=tcp',
@@ -17,11 +16,10 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'DELETE service/superseded': 'reinstate db :5432',
   'PUT instance': 'instance add web :80 --standby',
   'PUT service/weights': 'instance set web :80 --weight 2',
-  'PUT ns/instance/partial': 'instance set web :80 --enabled false',
   'POST instance/override': 'instance set web :80 --enabled false --address',
   'POST hosts/drain': 'host drain vm1 --keep',
   'DELETE instance/override': 'instance set web :80 --reset',
-  'DELETE ns/instance': 'instance delete web :80',
+  'DELETE instance': 'instance delete web :80',
   'POST instance/drain': 'instance drain web :80',
   'DELETE dns/cache': 'cache flush',
   'DELETE instance/drain': 'instance undrain web :80',
@@ -69,9 +67,9 @@ const REASONS: Readonly<Record<string, string>> = {
   'POST login/sso': NO_SESSION,
   'PUT login': NO_SESSION,
   'DELETE login': NO_SESSION,
-  'POST host/impact': 'It changes nothing, and commands send it before their changes.',
-  'POST namespace/impact': 'It changes nothing, and commands send it before their changes.',
-  'POST service/impact': 'It changes nothing, and commands send it before their changes.',
+  'POST host/impact': 'It changes nothing. A command gets the risks with its change.',
+  'POST namespace/impact': 'It changes nothing. A command gets the risks with its change.',
+  'POST service/impact': 'It changes nothing. A command gets the risks with its change.',
   'POST config/check': 'It serves the editor. config set checks the syntax itself.',
   'POST config/merge': 'Merging needs an editor. Use config set, and then config gray stop.',
   'POST service/check/test':
@@ -93,6 +91,10 @@ function findActions(): ReadonlySet<string> {
 
 test('every action of the console has a command or a reason', () => {
   expect([...findActions()].toSorted()).toEqual(Object.keys({ ...COMMANDS, ...REASONS }).toSorted())
+})
+
+test("the console changes no service through Nacos' API, which has no guard", () => {
+  expect([...findActions()].filter((action) => action.includes(' ns/'))).toEqual([])
 })
 
 test.each(Object.entries(COMMANDS))('%s is cairn %s', (_, line) => {

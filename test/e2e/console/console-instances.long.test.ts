@@ -224,7 +224,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
         expect(await page.getByText('已移除').count()).toBe(0)
         // The instance is the last one, so a second question follows.
         await dialog.getByRole('button', { name: '下线' }).click()
-        await page.getByRole('dialog', { name: '操作后将没有健康实例' }).waitFor()
+        await page.getByRole('dialog', { name: '此变更存在风险' }).waitFor()
       },
       { locale: 'zh-CN' },
     )
@@ -251,7 +251,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       const field = page.getByLabel('Weight of 10.0.0.1:80')
       await field.fill('0')
       await field.press('Enter')
-      const dialog = page.getByRole('dialog', { name: 'No healthy instance would remain' })
+      const dialog = page.getByRole('dialog', { name: 'This change has risks' })
       await dialog.getByRole('button', { name: 'Cancel' }).click()
       expect(await field.inputValue()).toBe('0')
       await page.getByRole('button', { name: 'Save weights' }).click()
@@ -262,8 +262,12 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
 
   test('an instance that a release has staged, or a check has left, is explained', async () => {
     await using own = await TestServer.start({ flags: ['--health.checks=true'] })
-    const apply = (definition: object, step = ''): Promise<string> => {
-      const form = { serviceName: 'left', definition: JSON.stringify(definition), step }
+    const apply = (definition: object): Promise<string> => {
+      const form = {
+        serviceName: 'left',
+        definition: JSON.stringify(definition),
+        acceptAll: 'true',
+      }
       const query = new URLSearchParams(form).toString()
       return new NacosApi(own.url).call('PUT', `/cairn/v1/service/definition?${query}`)
     }
@@ -276,7 +280,13 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await apply({ check: { type: 'none' } })
       await page.getByText('before that was turned off, and stays unhealthy').waitFor()
 
-      await apply({ instances: [staged] }, 'prepare')
+      // This is what a release of 0.11.0 has stored before its switch.
+      await new NacosApi(own.url).register(
+        'left',
+        '127.0.0.2',
+        1,
+        '&weight=0&metadata=cairn.staged=1',
+      )
       await page.getByRole('row', { name: staged }).getByText('staged', { exact: true }).waitFor()
       await page.getByText('A release has added this instance with weight 0').waitFor()
     })
@@ -291,8 +301,9 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       for (const key of ['j', 'x', 'j', 'x']) await page.keyboard.press(key)
       const chosen = page.getByRole('region', { name: '2 services selected' })
       await chosen.getByRole('button', { name: 'Take offline' }).press('Enter')
-      const dialog = page.getByRole('dialog', { name: 'No healthy instance would remain' })
-      await dialog.getByText('Affects many-a and many-b.').waitFor()
+      const dialog = page.getByRole('dialog', { name: 'This change has risks' })
+      for (const name of ['many-a', 'many-b'])
+        await dialog.getByText(`${name}.nacos would have no healthy instance.`).waitFor()
       await dialog.getByRole('button', { name: 'Take offline' }).press('Enter')
       await page.getByText('2 instances are offline.').waitFor()
       await page.getByRole('button', { name: 'Undo' }).press('Enter')

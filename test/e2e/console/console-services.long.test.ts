@@ -143,7 +143,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
   const apply = (name: string, definition: unknown): Promise<string> =>
     api().call(
       'PUT',
-      `/cairn/v1/service/definition?serviceName=${name}&owner=shop&definition=${encode(definition)}`,
+      `/cairn/v1/service/definition?serviceName=${name}&owner=shop&acceptAll=true&definition=${encode(definition)}`,
     )
 
   test('a 5% canary is previewed, started and undone', async () => {
@@ -234,7 +234,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
         expect(await read('service?serviceName=only')).toMatchObject({ instances: [{ weight: 7 }] })
         await button(page, 'More actions for 127.0.3.1:80').click()
         await button(page, 'Remove now').click()
-        await dialog.getByText('No healthy instance would remain.').waitFor()
+        await dialog.getByText('only.nacos would have no healthy instance.').waitFor()
         await submit(page, choice)
       }
       await page.getByText('127.0.3.1:80 removed.').waitFor()
@@ -262,7 +262,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
     await browser.visit(`${server().url}/#/hosts`, async (page) => {
       await page.getByRole('link', { name: SHARED_HOST }).click()
       await button(page, 'Drain host').click()
-      await page.getByText('No healthy instance would remain for single.').waitFor()
+      await page.getByText('single.nacos would have no healthy instance.').waitFor()
       await submit(page, 'Drain host')
       await page.getByText('5 instances drained.').waitFor()
       expect(await api().listed(SPRING_SERVICE)).not.toContain(SHARED_HOST)

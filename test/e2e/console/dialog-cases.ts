@@ -160,7 +160,7 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     isAudited: true,
   },
   'add-zone-key': {
-    prepare: [['POST /cairn/v1/zone', { name: 'keys.example' }]],
+    prepare: [['POST /cairn/v1/zone', { name: 'keys.example', accept: 'keys.example' }]],
     route: '#/records',
     open: press('Add key'),
     fill: type({ 'Key name': 'dhcp', 'Only these names (optional)': 'USER.keys.example' }),

@@ -163,7 +163,7 @@ async function promote(
       md5: gray.md5,
       ...(merged === undefined ? { force: isOvertaken } : { content, type }),
     },
-    { casmd5: published?.md5 ?? NO_MD5 },
+    { headers: { casmd5: published?.md5 ?? NO_MD5 } },
   )
   // The draft from which the gray release was started has now been published.
   if (draft?.content === gray.content) setDraft(undefined)

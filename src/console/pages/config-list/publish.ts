@@ -56,10 +56,11 @@ export async function postConfig(
     appName: about?.app,
     configTags: about?.labels.join(','),
   }
-  await callRoute('POST /nacos/v3/admin/cs/config', params, {
+  const headers = {
     ...(expectedMd5 === '' ? { 'if-none-match': '*' } : { casmd5: expectedMd5 }),
     ...(addresses === undefined ? {} : { betaips: addresses.join(',') }),
-  }).catch((error: unknown) => {
+  }
+  await callRoute('POST /nacos/v3/admin/cs/config', params, { headers }).catch((error: unknown) => {
     // Nacos reports a failed compare-and-set with status 500.
     const isStale =
       error instanceof ApiRequestError && error.status === 500 && error.nacosCode === CONFLICT

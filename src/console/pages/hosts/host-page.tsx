@@ -120,7 +120,7 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
       confirmText={texts.drain}
       isDestructive
       isReady={preview !== undefined}
-      save={() => drainHost(host, keepsOffline, refetch)}
+      save={() => drainHost(host, keepsOffline, preview, refetch)}
       onClose={onClose}
     >
       <p>{describeDrain(targets)}</p>

@@ -5,7 +5,8 @@ import { toast } from '../../foundation/toast.tsx'
 import type { FormValues } from '../../components/form-dialog.tsx'
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
-import { confirmRisks, previewRisks } from '../../components/risks.ts'
+import { confirmAndSend } from '../../components/guard.ts'
+import { previewRisks } from '../../components/risks.ts'
 
 const NAMESPACE_EXISTS = 22002
 const GRANTS_MAX = 5
@@ -74,8 +75,9 @@ export async function submitAlias(
 ): Promise<void> {
   const expected = JSON.stringify({ alias: from })
   const preview = previewRisks(callRoute('POST /namespace/impact', { namespaceId: id, alias }))
-  await confirmRisks(await preview)
-  await callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected })
+  await confirmAndSend(await preview, (guard) =>
+    callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected, ...guard }),
+  )
   await loadMe()
   toast(namespacesTexts().saved(name))
 }

@@ -12,10 +12,11 @@ import { describeServerError } from '../../foundation/server-errors.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
 import { zoneKeyTexts } from './zone-texts.ts'
-import { confirmRisks, describeRisks, previewRisks } from '../../components/risks.ts'
+import { confirmAndSend } from '../../components/guard.ts'
+import { previewRisks } from '../../components/risks.ts'
 
 /** Turns a change of records into its preview. */
-export const PREVIEW = { dryRun: true, risks: true, wait: false } as const
+export const PREVIEW = { dryRun: true, wait: false } as const
 
 export function displayName(name: string): string {
   return name.replace(/\.$/, '')
@@ -38,13 +39,16 @@ export async function addRecord(typed: ApiParams): Promise<void> {
   // Somebody who picks a taken name would send a part of its traffic to another host.
   const preview = await send(PREVIEW)
   const taken = preview.changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
-  if (taken === undefined) await confirmRisks(preview)
-  else {
-    const title = texts.addAnother(displayName(taken.name))
-    const question = { title, text: taken.from, warnings: describeRisks(preview) }
-    if (!(await confirmDialog({ ...question, confirmText: texts.add }))) return
+  const question = taken && {
+    title: texts.addAnother(displayName(taken.name)),
+    text: taken.from,
+    confirmText: texts.add,
   }
-  const response = await send({ wait: true })
+  const response = await confirmAndSend(
+    preview,
+    (guard) => send({ ...guard, wait: true }),
+    question,
+  )
   const name = displayName(response.changes[0]?.name ?? '')
   const others = response.sharedWith.flatMap(({ names }) => names.map(displayName))
   const notes = [
@@ -67,8 +71,9 @@ export async function saveRecord(
   const absent = from.type === 'ALIAS' ? {} : { [String(form['type'])]: null }
   const expected = JSON.stringify({ ...absent, ...expectationOf(from) })
   const params = { ...form, name: from.name, expected, wait: true }
-  await confirmRisks(await previewRisks(callRoute('PUT /record', { ...params, ...PREVIEW })))
-  const response = await explained(callRoute('PUT /record', params))
+  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+    explained(callRoute('PUT /record', { ...params, ...options }))
+  const response = await confirmAndSend(await previewRisks(send(PREVIEW)), send)
   report(response, recordTexts().saved(displayName(from.name)))
   // The other names of the address may be those of the hosts behind the new alias.
   if (form['type'] === 'CNAME') return refetch()
@@ -83,10 +88,10 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const text = set.values.join(', ').slice(0, 300)
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
-  const preview = await previewRisks(callRoute('DELETE /record', { ...params, ...PREVIEW }))
-  const question = { title, text, warnings: describeRisks(preview) }
-  if (!(await confirmDialog({ ...question, confirmText: texts.remove }))) return
-  const sent = explained(callRoute('DELETE /record', params))
+  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+    explained(callRoute('DELETE /record', { ...params, ...options }))
+  const preview = await previewRisks(send(PREVIEW))
+  const sent = confirmAndSend(preview, send, { title, text, confirmText: texts.remove })
   await toastOnError(
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')
@@ -108,12 +113,11 @@ async function offerMove(
     const text = names.map(displayName).join(', ')
     const confirmText = to === undefined ? texts.remove : texts.save
     const route = to === undefined ? 'DELETE /records/address' : 'PUT /records/address'
-    const warnings = describeRisks(
-      await previewRisks(callRoute(route, { address, to, ...PREVIEW })),
-    )
-    if (!(await confirmDialog({ title, text, confirmText, warnings }))) return
-    const sent = explained(callRoute(route, { address, to, wait: true }))
-    await toastOnError(sent.then((response) => report(response, texts.saved(text))))
+    const send = (options: ApiParams): Promise<RecordChangeResponse> =>
+      explained(callRoute(route, { address, to, wait: true, ...options }))
+    const preview = await previewRisks(send(PREVIEW))
+    const sent = confirmAndSend(preview, send, { title, text, confirmText })
+    if (!(await toastOnError(sent.then((response) => report(response, texts.saved(text)))))) return
   }
 }
 

@@ -4,6 +4,7 @@ import type { RecordImportResponse } from '../../../api/records.ts'
 import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
 import { displayName, importRecords, PREVIEW, report } from './actions.ts'
 import { recordTexts } from './texts.ts'
+import { sendGuarded } from '../../components/guard.ts'
 import { describeRisks } from '../../components/risks.ts'
 import { WarningList } from '../../components/warning-list.tsx'
 
@@ -25,7 +26,10 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
     setPreviewed({ input, result })
     if (preview === undefined) return KEEP_OPEN
     if (fingerprintOf(result) !== fingerprintOf(preview)) throw new Error(texts.previewOutdated)
-    const done = await importRecords({ ...input, wait: true })
+    const done = await sendGuarded(
+      (guard) => importRecords({ ...input, ...guard, wait: true }),
+      preview,
+    )
     report(done, texts.imported(done.counts.added + done.counts.changed))
     return refetch()
   }

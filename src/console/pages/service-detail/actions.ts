@@ -1,4 +1,9 @@
-import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
+import type {
+  DrainResponse,
+  InstanceJson,
+  ServiceResponse,
+  SaveWeightsBody,
+} from '../../../api/services.ts'
 import { ApiRequestError, callRoute, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
@@ -13,6 +18,7 @@ import {
   isDisabled,
   hasOwnDrain,
   sendReturn,
+  type InstanceAction,
 } from './instance-requests.ts'
 import {
   instanceRowKey,
@@ -28,9 +34,9 @@ import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
-import { describeRisks, hasRisks } from '../../components/risks.ts'
-import { previewChange, previewEdit, type ServicePreview } from './preview-change.ts'
-import { riskTexts } from '../../components/risk-texts.ts'
+import { confirmAndSend, sendGuarded } from '../../components/guard.ts'
+import { hasRisks, previewRisks, riskQuestion, type RiskPreview } from '../../components/risks.ts'
+import { previewChange, previewEdit } from './preview-change.ts'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
 export async function confirmAndClearOverride(
@@ -43,9 +49,12 @@ export async function confirmAndClearOverride(
   const address = formatInstanceEndpoint(instance)
   const title = removeOverrideTitle(address)
   const text = removeOverrideText(lines.join('; '))
-  const warnings = describeRisks(await previewEdit(serviceId, instance, { reset: true }))
-  if (!(await confirmDialog({ title, text, confirmText, warnings }))) return
-  const request = callRoute('DELETE /instance/override', instanceParamsOf(serviceId, instance))
+  const params = instanceParamsOf(serviceId, instance)
+  const request = confirmAndSend(
+    await previewEdit(serviceId, instance, { reset: true }),
+    (guard) => callRoute('DELETE /instance/override', { ...params, ...guard }),
+    { title, text, confirmText },
+  )
   if (await toastOnError(request)) toast(overrideRemoved(address))
 }
 
@@ -82,17 +91,12 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const impact = await previewEdit(this.#serviceId, instance, { enabled: false })
-    if (!(await this.#confirmRisk(impact, texts.drain))) return
-    let clearAt = ''
-    const isDone = await this.#run(
-      sendInstanceAction(this.#serviceId, instance, 'drain').then(({ clearOfCachesAt = '' }) => {
-        clearAt = clearOfCachesAt
-      }),
-    )
-    if (!isDone) return
+    const preview = await previewEdit(this.#serviceId, instance, { enabled: false })
+    const request = this.#confirmAndAct(instance, 'drain', preview, texts.drain)
+    if (!(await this.#run(request))) return
+    const { clearOfCachesAt: clearAt = '' } = await request
     const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed || impact.namesAtRisk?.length ? texts.drainingDns : texts.draining
+    const text = isUsed || hasRisks(preview) ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -104,7 +108,8 @@ export class InstanceActions {
     // A script or client must still be able to end its own drain, and only that.
     const isManual = instance.drain?.by === 'operator' && instance.drain.owner === undefined
     if (!isManual || instance.copiedFrom !== undefined) return this.setEnabled(instance, false)
-    if (!(await this.#run(sendNacosDrain(this.#serviceId, instance)))) return
+    const request = sendGuarded((guard) => sendNacosDrain(this.#serviceId, instance, guard))
+    if (!(await this.#run(request))) return
     toast(serviceTexts().isOffline(formatInstanceEndpoint(instance)))
   }
 
@@ -124,25 +129,27 @@ export class InstanceActions {
     const title = texts.returnTitle(address)
     const text = reasons.filter(Boolean).join(' ')
     const preview = await previewEdit(this.#serviceId, instance, { enabled: true, undrain: true })
-    const question = { title, text, warnings: describeRisks(preview) }
-    if (!(await confirmDialog({ ...question, confirmText: texts.returnToService }))) return
-    if (await this.#run(sendReturn(this.#serviceId, instance))) toast(texts.isOnline(address))
+    const request = confirmAndSend(
+      preview,
+      (guard) => sendReturn(this.#serviceId, instance, guard),
+      { title, text, confirmText: texts.returnToService },
+    )
+    if (await this.#run(request)) toast(texts.isOnline(address))
   }
 
   async undrain(instance: InstanceJson): Promise<void> {
-    const impact = await previewEdit(this.#serviceId, instance, { undrain: true })
-    if (!(await this.#confirmRisk(impact, serviceTexts().returnToService))) return
-    const isDone = await this.#run(sendInstanceAction(this.#serviceId, instance, 'undrain'))
-    if (isDone) toast(serviceTexts().undrained(formatInstanceEndpoint(instance)))
+    const texts = serviceTexts()
+    const preview = await previewEdit(this.#serviceId, instance, { undrain: true })
+    const request = this.#confirmAndAct(instance, 'undrain', preview, texts.returnToService)
+    if (await this.#run(request)) toast(texts.undrained(formatInstanceEndpoint(instance)))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
-    const impact = await previewEdit(this.#serviceId, instance, { enabled })
-    if (!(await this.#confirmRisk(impact, enabled ? texts.returnToService : texts.takeOffline)))
-      return
-    const action = enabled ? 'on' : 'off'
-    if (!(await this.#run(sendInstanceAction(this.#serviceId, instance, action)))) return
+    const preview = await previewEdit(this.#serviceId, instance, { enabled })
+    const confirmText = enabled ? texts.returnToService : texts.takeOffline
+    const request = this.#confirmAndAct(instance, enabled ? 'on' : 'off', preview, confirmText)
+    if (!(await this.#run(request))) return
     const ifEnabled =
       instance.drain !== null || instance.isHostDrained ? texts.staysDrained : texts.isOnline
     const text = enabled ? ifEnabled : texts.isOffline
@@ -150,7 +157,7 @@ export class InstanceActions {
   }
 
   async keepOffline(instance: InstanceJson): Promise<void> {
-    await this.#run(sendKeepOffline(this.#serviceId, instance))
+    await this.#run(sendGuarded((guard) => sendKeepOffline(this.#serviceId, instance, guard)))
   }
 
   async clearOverride(instance: InstanceJson): Promise<void> {
@@ -165,13 +172,15 @@ export class InstanceActions {
     const texts = serviceTexts()
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
-    const impact = await previewEdit(this.#serviceId, instance, { enabled: false })
-    const last = impact.namesAtRisk?.length ? `${texts.removesLast} ` : ''
+    const params = instanceParamsOf(this.#serviceId, instance)
+    const preview = await previewRisks(callRoute('DELETE /instance', { ...params, dryRun: true }))
     const effect = instance.isEphemeral ? removeEphemeral : removePersistent
-    const text = withOwnerWarning(last + effect, instanceOwners(instance))
-    const question = { title: removeTitle(address), text, warnings: describeRisks(impact) }
-    if (!(await confirmDialog({ ...question, confirmText: texts.remove }))) return
-    const removal = sendRemoval(this.#serviceId, instance)
+    const text = withOwnerWarning(effect, instanceOwners(instance))
+    const removal = confirmAndSend(
+      preview,
+      (guard) => sendRemoval(this.#serviceId, instance, guard),
+      { title: removeTitle(address), text, confirmText: texts.remove },
+    )
     if (!(await this.#run(removal))) return
     const held = await removal
     if (held === undefined) toast(texts.removed(address))
@@ -217,10 +226,13 @@ export class InstanceActions {
   ): Promise<boolean> {
     const texts = serviceTexts()
     const edits = weights.map(({ from: _from, to, ...target }) => ({ ...target, weight: to }))
-    const impact = await previewChange({ ...this.#serviceId }, edits)
-    if (!(await this.#confirmRisk(impact, texts.saveWeights))) return false
+    const preview = await previewChange({ ...this.#serviceId }, edits)
     const body = { ...this.#serviceId, weights }
-    const sending = sendJson('PUT /service/weights', body)
+    const sending = confirmAndSend(
+      preview,
+      (guard) => sendJson('PUT /service/weights', body, guard),
+      riskQuestion(preview, texts.saveWeights),
+    )
     // Apply the response at once. If the old weight flashed back, the input would lose its
     // selection.
     const saving = sending.then(this.#setService, (error: unknown) => {
@@ -240,17 +252,17 @@ export class InstanceActions {
     return isDone
   }
 
-  /** Asks for confirmation if any name is at risk. */
-  async #confirmRisk(impact: ServicePreview, confirmText: string): Promise<boolean> {
-    const texts = serviceTexts()
-    const { namesAtRisk = [], namesOnZeroShare = [] } = impact
-    const [names, title, detail] =
-      namesAtRisk.length > 0
-        ? [namesAtRisk, texts.lastHealthy, texts.lastHealthyDetail]
-        : [namesOnZeroShare, texts.zeroShare, texts.zeroShareDetail]
-    const question = { confirmText, warnings: describeRisks(impact) }
-    if (names.length > 0)
-      return confirmDialog({ ...question, title, text: `${names.join(', ')}: ${detail}` })
-    return !hasRisks(impact) || confirmDialog({ ...question, title: riskTexts().title, text: '' })
+  /** Sends an action. If its preview has risks, first asks with a button that says `confirmText`. */
+  #confirmAndAct(
+    instance: InstanceJson,
+    action: InstanceAction,
+    preview: RiskPreview,
+    confirmText: string,
+  ): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
+    return confirmAndSend(
+      preview,
+      (guard) => sendInstanceAction(this.#serviceId, instance, action, guard),
+      riskQuestion(preview, confirmText),
+    )
   }
 }

@@ -48,9 +48,6 @@ export const adminTexts = defineTexts(
       'The service has ephemeral or imported instances, which would recreate it. ' +
       'Stop their applications first.',
     delete: 'Delete',
-    removingInstances: 'Removing instances…',
-    notDeleted: (removed: number) =>
-      `The service was not deleted. ${plural(removed, 'instance was', 'instances were')} removed.`,
     serviceDeleted: (name: string) => `Service ${name} deleted.`,
     addInstance: 'Add instance',
     addTitle: 'Add a persistent instance',
@@ -94,8 +91,6 @@ export const adminTexts = defineTexts(
     deleteInstances: (count) => `${number(count)} 个持久化实例将不经摘流，立即从 DNS 中移除。`,
     hasLiveInstances: '此服务有临时实例或导入的实例，它们会重新创建服务。请先停止对应的应用。',
     delete: '删除',
-    removingInstances: '正在移除实例…',
-    notDeleted: (removed) => `服务未删除，已移除 ${number(removed)} 个实例。`,
     serviceDeleted: (name) => `${name} 已删除。`,
     addInstance: '添加实例',
     addTitle: '添加持久化实例',

@@ -11,6 +11,7 @@ import { canaryTexts } from './canary-texts.ts'
 import type { ServiceTabProps } from './instance-params.ts'
 import { policyOwners } from './owners.tsx'
 import { routingTexts } from './routing-texts.ts'
+import { sendGuarded } from '../../components/guard.ts'
 import { describeRisks, useRiskPreview } from '../../components/risks.ts'
 import { WarningList } from '../../components/warning-list.tsx'
 import { previewChange } from './preview-change.ts'
@@ -88,18 +89,14 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
     fieldsOf,
     labels: { split: routingTexts().split },
   })
+  const preview = useRiskPreview(() => previewChange({ ...serviceId, decision: action, selector }))
   const send = async (from: ServiceResponse): Promise<void> => {
     const expected = JSON.stringify(fieldsOf(from))
-    await callRoute('PUT /service/canary', {
-      ...serviceId,
-      decision: action,
-      selector,
-      expected,
-    })
+    const params = { ...serviceId, decision: action, selector, expected }
+    await sendGuarded((guard) => callRoute('PUT /service/canary', { ...params, ...guard }), preview)
     refetch()
     toast(texts.done[action])
   }
-  const preview = useRiskPreview(() => previewChange({ ...serviceId, decision: action, selector }))
   const index = service.route?.split.findIndex((part) => part.selector === selector)
   const own = service.instances.filter(({ part, state }) => part === index && state === 'well')
   const owners = policyOwners(service, (key) => key === 'split')

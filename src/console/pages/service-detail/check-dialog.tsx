@@ -1,10 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
-import type {
-  CheckSettingJson,
-  CheckTestResponse,
-  CheckUpdateResponse,
-  ServiceResponse,
-} from '../../../api/services.ts'
+import type { CheckSettingJson, CheckTestResponse, ServiceResponse } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
@@ -21,8 +16,7 @@ import { OwnerWarning, policyOwners } from './owners.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
-import { confirmRisks } from '../../components/risks.ts'
-import { previewChange } from './preview-change.ts'
+import { sendCheck } from './send-check.ts'
 
 const CLUSTER_LIST_ID = 'clusters-of-service'
 
@@ -129,7 +123,7 @@ async function saveCheck(
   refetch: () => void,
 ): Promise<void> {
   const texts = checkTexts()
-  const saved = await putCheck(expecting(params, from), check)
+  const saved = await sendCheck(expecting(params, from), check)
   refetch()
   const undo = async (): Promise<void> => {
     if (await toastOnError(restoreCheck(expecting(params, saved), from))) toast(texts.restored)
@@ -143,27 +137,13 @@ function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson):
   return { ...params, expected: JSON.stringify({ check, hasPassword }) }
 }
 
-async function putCheck(params: ApiParams, check: Check): Promise<CheckUpdateResponse> {
-  await confirmCheck(params, check)
-  return callRoute('PUT /service/check', { ...params, check: JSON.stringify(check) })
-}
-
-async function confirmCheck(params: ApiParams, check: Check | null): Promise<void> {
-  await confirmRisks(
-    await previewChange({ ...params, expected: undefined, check: JSON.stringify(check) }),
-  )
-}
-
-async function restoreCheck(
+function restoreCheck(
   params: ApiParams,
   { check, hasPassword }: CheckSettingJson,
 ): Promise<unknown> {
-  if (check === null) {
-    await confirmCheck(params, null)
-    return callRoute('DELETE /service/check', params)
-  }
+  if (check === null) return sendCheck(params, null)
   const removesPassword = !hasPassword && fieldsOf(check.type).includes('password')
-  return putCheck(params, removesPassword ? { ...check, password: '' } : check)
+  return sendCheck(params, removesPassword ? { ...check, password: '' } : check)
 }
 
 interface ClusterProps {

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks'
 import type { ServiceChecksResponse } from '../../../api/services.ts'
-import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -10,7 +9,6 @@ import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { StateLabel } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
-import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { CheckDialog, checkOwners, type ScopedCheck } from './check-dialog.tsx'
@@ -23,8 +21,7 @@ import { OwnerMark, withOwnerWarning } from './owners.tsx'
 import { RoleSetupNote } from './routing-notes.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
-import { describeRisks } from '../../components/risks.ts'
-import { previewChange } from './preview-change.ts'
+import { sendCheck } from './send-check.ts'
 
 /** The maximum number of instances whose results are listed. Unhealthy instances come first. */
 const INSTANCES_MAX = 50
@@ -83,10 +80,8 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
   const owners = checkOwners(service, cluster)
   const reset = async (): Promise<void> => {
     const text = withOwnerWarning(texts.resetText(cluster !== undefined), owners)
-    const preview = await previewChange({ ...serviceId, clusterName: cluster, check: 'null' })
-    const question = { title: texts.resetTitle, text, warnings: describeRisks(preview) }
-    if (!(await confirmDialog({ ...question, confirmText: texts.reset }))) return
-    const request = callRoute('DELETE /service/check', { ...serviceId, clusterName: cluster })
+    const question = { title: texts.resetTitle, text, confirmText: texts.reset }
+    const request = sendCheck({ ...serviceId, clusterName: cluster }, null, question)
     if (await toastOnError(request)) toast(texts.wasReset)
     refetch()
   }

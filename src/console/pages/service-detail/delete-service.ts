@@ -1,15 +1,13 @@
-import type { ServiceResponse } from '../../../api/services.ts'
-import { callRoute } from '../../api/client.ts'
-import { runBulkJob } from '../../components/bulk-job.tsx'
+import type { ServiceDeletionResponse, ServiceResponse } from '../../../api/services.ts'
+import { callRoute, type ApiParams } from '../../api/client.ts'
 import { deferredGoTo } from '../../foundation/router.ts'
-import { userErrorMessage } from '../../components/error-toast.ts'
-import { confirmDialog } from '../../components/confirm-dialog.tsx'
+import { toastOnError } from '../../components/error-toast.ts'
+import { confirmAndSend } from '../../components/guard.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
-import { instanceParamsOf, type ServiceIdParams } from './instance-params.ts'
+import type { ServiceIdParams } from './instance-params.ts'
 import { withOwnerWarning } from './owners.tsx'
-import { describeRisks } from '../../components/risks.ts'
-import { previewChange } from './preview-change.ts'
+import { previewRisks } from '../../components/risks.ts'
 
 /**
  * Deletes a service and its persistent instances after confirmation, and returns to the service
@@ -30,22 +28,11 @@ export async function confirmAndDeleteService(
   const names = owners.map(({ name }) => name)
   const text = withOwnerWarning(removal + texts.deleteText, names)
   const title = texts.deleteTitle(serviceName)
-  const warnings = describeRisks(await previewChange({ ...serviceId, remove: true }))
-  if (!(await confirmDialog({ title, text, warnings, confirmText: texts.delete }))) return
-  const { done, error } = await runBulkJob(texts.removingInstances, instances, (instance) =>
-    callRoute('DELETE /nacos/v3/admin/ns/instance', instanceParamsOf(serviceId, instance)),
-  )
-  const failure =
-    done.length < instances.length
-      ? (error ?? '')
-      : await callRoute('DELETE /nacos/v3/admin/ns/service', { ...serviceId }).then(
-          () => undefined,
-          userErrorMessage,
-        )
-  if (failure !== undefined) {
-    toast(`${texts.notDeleted(done.length)} ${failure}`)
-    return
-  }
+  const send = (options: ApiParams): Promise<ServiceDeletionResponse> =>
+    callRoute('DELETE /service', { ...serviceId, ...options })
+  const preview = await previewRisks(send({ dryRun: true }))
+  const question = { title, text, confirmText: texts.delete }
+  if (!(await toastOnError(confirmAndSend(preview, send, question)))) return
   toast(texts.serviceDeleted(serviceName))
   navigate(['services'])
 }

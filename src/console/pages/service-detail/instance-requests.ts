@@ -1,5 +1,5 @@
 import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
-import { ApiRequestError, callRoute } from '../../api/client.ts'
+import { ApiRequestError, callRoute, type ApiParams } from '../../api/client.ts'
 import {
   instanceParamsOf,
   instanceRowKey,
@@ -25,26 +25,25 @@ export async function sendInstanceAction(
   serviceId: ServiceIdParams,
   instance: InstanceId,
   action: InstanceAction,
+  guard: ApiParams,
 ): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
-  const params = instanceParamsOf(serviceId, instance)
+  const params = { ...instanceParamsOf(serviceId, instance), ...guard }
   if (action === 'drain') return callRoute('POST /instance/drain', params)
   if (action === 'undrain') return callRoute('DELETE /instance/drain', params)
-  await callRoute('PUT /nacos/v3/admin/ns/instance/partial', {
-    ...params,
-    enabled: action === 'on',
-  })
+  await callRoute('POST /instance/override', { ...params, enabled: action === 'on' })
   return {}
 }
 
 /**
  * Deregisters an instance. Returns the instance if it stays because a connected client holds it.
- * Nacos' API reports success in that case too, so the service is read again.
+ * The server reports success in that case too, so the service is read again.
  */
 export async function sendRemoval(
   serviceId: ServiceIdParams,
   instance: InstanceId,
+  guard: ApiParams,
 ): Promise<InstanceJson | undefined> {
-  await callRoute('DELETE /nacos/v3/admin/ns/instance', instanceParamsOf(serviceId, instance))
+  await callRoute('DELETE /instance', { ...instanceParamsOf(serviceId, instance), ...guard })
   if (!instance.isEphemeral) return undefined
   try {
     const { instances } = await callRoute('GET /service', { ...serviceId })
@@ -59,26 +58,33 @@ export async function sendRemoval(
 export async function sendNacosDrain(
   serviceId: ServiceIdParams,
   instance: InstanceId,
+  guard: ApiParams,
 ): Promise<void> {
-  await callRoute('POST /instance/drain', { ...instanceParamsOf(serviceId, instance), nacos: true })
+  const params = { ...instanceParamsOf(serviceId, instance), ...guard }
+  await callRoute('POST /instance/drain', { ...params, nacos: true })
 }
 
 /** Keeps an ephemeral instance offline when its client registers it anew. */
 export async function sendKeepOffline(
   serviceId: ServiceIdParams,
   instance: InstanceId,
+  guard: ApiParams,
 ): Promise<void> {
-  const params = instanceParamsOf(serviceId, instance)
+  const params = { ...instanceParamsOf(serviceId, instance), ...guard }
   await callRoute('POST /instance/override', { ...params, enabled: false, scope: 'address' })
 }
 
-/** Ends everything with which an operator keeps an instance out of traffic. */
+/**
+ * Ends everything with which an operator keeps an instance out of traffic. Only the first step can
+ * be refused, because the guard never refuses the end of a drain.
+ */
 export async function sendReturn(
   serviceId: ServiceIdParams,
   instance: InstanceJson,
+  guard: ApiParams,
 ): Promise<void> {
-  if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on')
-  if (hasOwnDrain(instance)) await sendInstanceAction(serviceId, instance, 'undrain')
+  if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on', guard)
+  if (hasOwnDrain(instance)) await sendInstanceAction(serviceId, instance, 'undrain', guard)
   if (instance.isHostDrained)
     await callRoute('DELETE /host/drain', instanceParamsOf(serviceId, instance))
 }

@@ -17,7 +17,7 @@ import {
   type ServiceIdParams,
 } from './instance-params.ts'
 import { useEdit } from '../../components/use-edit.ts'
-import { confirmRisks } from '../../components/risks.ts'
+import { confirmAndSend } from '../../components/guard.ts'
 import { previewChange, previewEdit } from './preview-change.ts'
 
 type Pairs = Readonly<Record<string, string>>
@@ -45,8 +45,8 @@ async function save(
   const preview = instance
     ? previewEdit(serviceId, instance, { metadata: to, replaceMetadata: true })
     : previewChange({ ...serviceId, metadata: JSON.stringify(to) })
-  await confirmRisks(await preview)
-  await sendJson('PUT /service/metadata', { ...serviceId, ...at, from, to })
+  const body = { ...serviceId, ...at, from, to }
+  await confirmAndSend(await preview, (guard) => sendJson('PUT /service/metadata', body, guard))
   refetch()
 }
 

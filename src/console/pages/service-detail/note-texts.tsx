@@ -36,7 +36,7 @@ export const instanceNoteTexts = defineTexts(
     weightZero: 'Not returned by DNS because its weight is 0.',
     staged:
       'A release has added this instance with weight 0, and has not switched to it. ' +
-      'Repeat cairn apply --safe --wait, or apply the old files with --prune to remove it.',
+      'Repeat cairn apply, or apply the old files with --prune to remove it.',
     leftUnhealthy:
       'The instance failed its check before that was turned off, and stays unhealthy. ' +
       'To bring it back, set a check that it passes, or remove the instance and add it again.',
@@ -69,7 +69,7 @@ export const instanceNoteTexts = defineTexts(
     markedUnhealthy: (since) => <>{since} 起被客户端或运维人员标记为不健康。</>,
     weightZero: '权重为 0，DNS 不返回该实例。',
     staged:
-      '一次发布以权重 0 添加了此实例，但尚未切换流量。请重新执行 cairn apply --safe --wait，或用 --prune 应用旧文件将其移除。',
+      '一次发布以权重 0 添加了此实例，但尚未切换流量。请重新执行 cairn apply，或用 --prune 应用旧文件将其移除。',
     leftUnhealthy:
       '此实例在健康检查关闭前检查失败，因此仍为不健康。要恢复它，请设置一个它能通过的检查，或移除后重新添加。',
   },

@@ -1,23 +1,21 @@
-import type { ServiceImpactJson, InstanceEditJson } from '../../../api/services.ts'
+import type { InstanceEditJson } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
-import { toFailedPreview, type RiskPreview } from '../../components/risks.ts'
+import { previewRisks, type RiskPreview } from '../../components/risks.ts'
 import type { InstanceId, ServiceIdParams } from './instance-params.ts'
-
-export type ServicePreview = RiskPreview & Partial<ServiceImpactJson>
 
 /** Returns what a change of a service would break. Never rejects. */
 export function previewChange(
   params: ApiParams,
   edits: readonly InstanceEditJson[] = [],
-): Promise<ServicePreview> {
+): Promise<RiskPreview> {
   const request = callRoute('POST /service/impact', { ...params, instances: JSON.stringify(edits) })
-  return request.catch(toFailedPreview)
+  return previewRisks(request)
 }
 
 export function previewEdit(
   serviceId: ServiceIdParams,
   { ip, port, cluster, isEphemeral }: InstanceId,
   edit: Partial<InstanceEditJson>,
-): Promise<ServicePreview> {
+): Promise<RiskPreview> {
   return previewChange({ ...serviceId }, [{ ...edit, ip, port, cluster, isEphemeral }])
 }

@@ -10,7 +10,7 @@ import { CheckboxField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
-import { confirmRisks } from '../../components/risks.ts'
+import { confirmAndSend } from '../../components/guard.ts'
 import { previewChange } from './preview-change.ts'
 
 /** The buttons in the header of a service's page. */
@@ -44,10 +44,10 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
     const metadata = Object.fromEntries(pairs)
     const edit = { ip, port, cluster: clusterName, weight: Number(values['weight']), metadata }
-    await confirmRisks(
-      await previewChange({ ...serviceId }, [{ ...edit, register: true, pending: true }]),
-    )
-    const added = await callRoute('PUT /instance', {
+    const preview = await previewChange({ ...serviceId }, [
+      { ...edit, register: true, pending: true },
+    ])
+    const params = {
       ...serviceId,
       ip,
       port,
@@ -57,7 +57,11 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       pending: true,
       // The request would otherwise replace the weight and metadata of an existing instance.
       expected: JSON.stringify({ exists: false }),
-    }).catch((error: unknown) => {
+    }
+    const sent = confirmAndSend(preview, (guard) =>
+      callRoute('PUT /instance', { ...params, ...guard }),
+    )
+    const added = await sent.catch((error: unknown) => {
       if (!isStaleWrite(error)) throw error
       throw new Error(texts.instanceExists(formatInstanceEndpoint({ ip, port })))
     })

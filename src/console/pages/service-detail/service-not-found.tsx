@@ -2,6 +2,8 @@ import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
+import { toastOnError } from '../../components/error-toast.ts'
+import { sendGuarded } from '../../components/guard.ts'
 import { Icon } from '../../components/icon.tsx'
 import { describeReasons, statusTexts } from '../../components/status-texts.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -52,8 +54,8 @@ function OutageNote({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const row = value?.services.find(({ group, name }) => group === groupName && name === serviceName)
   if (row === undefined) return null
   const endOutage = async (): Promise<void> => {
-    await callRoute('DELETE /nacos/v3/admin/ns/service', { ...serviceId })
-    toast(texts.outageEnded)
+    const request = sendGuarded((guard) => callRoute('DELETE /service', { ...serviceId, ...guard }))
+    if (await toastOnError(request)) toast(texts.outageEnded)
     refetch()
   }
   return (

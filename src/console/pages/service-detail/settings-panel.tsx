@@ -15,6 +15,7 @@ import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.
 import { describeOverride } from './override-note.tsx'
 import { OwnerMark, OwnerWarning, policyOwners } from './owners.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
+import { sendGuarded } from '../../components/guard.ts'
 import { useEdit } from '../../components/use-edit.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 
@@ -84,7 +85,8 @@ function ThresholdDialog(
   })
   const send = async (protectThreshold: number, from: number, mayUndo: boolean): Promise<void> => {
     const expected = JSON.stringify({ protectThreshold: from })
-    await callRoute('PUT /service/threshold', { ...serviceId, protectThreshold, expected })
+    const params = { ...serviceId, protectThreshold, expected }
+    await sendGuarded((guard) => callRoute('PUT /service/threshold', { ...params, ...guard }))
     refetch()
     const undo = (): void => void toastOnError(send(from, protectThreshold, false))
     toast(texts.thresholdSaved(protectThreshold), mayUndo ? undo : undefined)

@@ -57,8 +57,6 @@ export const serviceTexts = defineTexts(
       `${address} stays drained until you select Return to service.`,
     sharedAddress: (ip: string) =>
       `Several instances have the address ${ip}. Only SRV answers tell their ports apart.`,
-    zeroShare: 'A version at 0% would get all lookups',
-    zeroShareDetail: 'No other version would have a healthy instance.',
     remove: 'Remove now',
     draining: (address: string, time: string) => `${address} is draining. Safe to stop at ${time}.`,
     drainingDns: (address: string, time: string) =>
@@ -67,9 +65,6 @@ export const serviceTexts = defineTexts(
     isOffline: (address: string) => `${address} is offline.`,
     isOnline: (address: string) => `${address} is online.`,
     removed: (address: string) => `${address} removed.`,
-    removesLast: 'No healthy instance would remain.',
-    lastHealthy: 'No healthy instance would remain',
-    lastHealthyDetail: 'DNS would return unhealthy instances or no addresses.',
     none: 'No instances registered. Add a persistent instance, or register one with:',
     needsRoleCheck:
       'DNS selects by database role, and returns nothing until a MySQL, PostgreSQL or Redis ' +
@@ -135,8 +130,6 @@ export const serviceTexts = defineTexts(
     hasHostDrain: '所在主机已整机摘流，主机上的其他实例保持摘流。',
     staysDrained: (address) => `${address} 仍处于摘流状态，点击“恢复流量”可取消。`,
     sharedAddress: (ip) => `多个实例使用地址 ${ip}，只有 SRV 应答能区分它们的端口。`,
-    zeroShare: '比例为 0% 的版本将接收全部解析',
-    zeroShareDetail: '其他版本将没有健康实例。',
     remove: '立即移除',
     draining: (address, time) => `${address} 正在摘流，${time} 后可以安全停机。`,
     drainingDns: (address, time) => `${address} 正在摘流，${time} 后 DNS 缓存均已过期。`,
@@ -144,9 +137,6 @@ export const serviceTexts = defineTexts(
     isOffline: (address) => `${address} 已下线。`,
     isOnline: (address) => `${address} 已上线。`,
     removed: (address) => `${address} 已移除。`,
-    removesLast: '移除后将没有健康实例。',
-    lastHealthy: '操作后将没有健康实例',
-    lastHealthyDetail: 'DNS 会返回不健康的实例，或不返回任何实例。',
     none: '暂无实例。可以添加持久化实例，或运行以下命令注册：',
     needsRoleCheck:
       'DNS 按数据库角色选择实例。配置 MySQL、PostgreSQL 或 Redis 检查之前不会返回实例。',

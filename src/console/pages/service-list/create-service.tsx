@@ -1,6 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import { ROUTE_KEY } from '../../../core/registry/routing.ts'
-import { callRoute } from '../../api/client.ts'
+import { callRoute, type ApiParams } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../foundation/router.ts'
@@ -13,7 +13,7 @@ import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-fo
 import { checkTexts } from '../service-detail/check-texts.ts'
 import { PasswordWarning } from '../service-detail/password-warning.tsx'
 import { splitHostAndPort } from '../../../kernel/address.ts'
-import { confirmRisks } from '../../components/risks.ts'
+import { confirmPreview, sendGuarded, withTrial } from '../../components/guard.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
@@ -34,7 +34,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
   const [isDatabase, setDatabase] = useState(false)
   const [form, setForm] = useState(() => toCheckForm(null))
   const check = toCheck(form)
-  // If the server refuses the check or an address, the next attempt continues with this service.
+  // If the server refuses an address, the next attempt continues with this service.
   const created = useRef('')
   const save = async (values: FormValues): Promise<void> => {
     const { name = '', group = '', addresses = '', protectThreshold } = values
@@ -50,20 +50,25 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       register: true,
       pending: true,
     }))
-    if (edits.length > 0) await confirmRisks(await previewChange(id, edits))
-    await callRoute(isNew ? 'POST /nacos/v3/admin/ns/service' : 'PUT /nacos/v3/admin/ns/service', {
+    const preview = edits.length > 0 ? await previewChange(id, edits) : {}
+    await confirmPreview(preview)
+    // The policy goes first. With the route, DNS never returns a replica, and without the check, the
+    // default TCP check would end the pending state.
+    const policy = {
       ...id,
+      create: isNew,
       protectThreshold,
-      // The route is stored before any instance exists, so DNS never returns a replica.
-      metadata: JSON.stringify(isDatabase ? { [ROUTE_KEY]: PRIMARY_ROUTE } : {}),
-    })
-    created.current = JSON.stringify(id)
-    // The check goes first, or the default TCP check would end the pending state.
-    if (!isNew || check.type !== 'tcp') {
-      await callRoute('PUT /service/check', { ...id, check: JSON.stringify(check) })
+      metadata: JSON.stringify({ [ROUTE_KEY]: isDatabase ? PRIMARY_ROUTE : '' }),
+      check: check.type === 'tcp' ? 'null' : JSON.stringify(check),
     }
+    const send = (guard: ApiParams, signal: AbortSignal | null = null): Promise<unknown> =>
+      callRoute('PUT /service/policy', { ...policy, ...guard }, { signal })
+    // A new service has no instance on which its check could be tried.
+    await sendGuarded(isNew ? send : withTrial(send), preview)
+    created.current = JSON.stringify(id)
     for (const instance of instances) {
-      await callRoute('PUT /instance', { ...id, ...instance, pending: true })
+      const params = { ...id, ...instance, pending: true }
+      await sendGuarded((guard) => callRoute('PUT /instance', { ...params, ...guard }), preview)
     }
     navigate(['services', groupName, serviceName, ...(isDatabase ? ['checks'] : [])])
   }

@@ -37,7 +37,6 @@ export const bulkTexts = defineTexts(
     },
     unchanged: (count: number) => `${plural(count, 'instance', 'instances')} unchanged.`,
     nothingToDo: 'All instances are already in that state.',
-    affected: (names: readonly string[]) => `Affects ${listOf(names)}.`,
   },
   {
     select: (name) => `选择 ${name}`,
@@ -59,7 +58,6 @@ export const bulkTexts = defineTexts(
     },
     unchanged: (count) => `${number(count)} 个实例没有变化。`,
     nothingToDo: '所有实例已处于该状态。',
-    affected: (names) => `涉及 ${listOf(names)}。`,
   },
 )
 

@@ -8,8 +8,8 @@ export interface NacosNamespace {
 }
 
 /**
- * The writes that the console sends to the Nacos API. It does not read their responses. No change of
- * a service or an instance belongs here, because that API has no guard.
+ * The writes that the console sends to the Nacos API. It does not read their responses. No change
+ * of a service or an instance belongs here, because that API has no guard.
  */
 type NacosWrite =
   | `${'POST' | 'PUT' | 'DELETE'} /nacos/v3/admin/core/namespace`

@@ -12,7 +12,7 @@ export const NOTHING_ACCEPTED: Acceptance = { names: new Set(), isAll: false }
 /** Some routes take the accepted names in the URL, which proxies commonly limit to 8 KB. */
 const ENCODED_LENGTH_MAX = 4_000
 
-/** Adds the names for which a report refuses a change. A risk that only warns needs no acceptance. */
+/** Adds the names for which a report refuses a change. A warning needs no acceptance. */
 export function accept(before: Acceptance, report: GuardJson): Acceptance {
   const { risks = [], unknownUses = [], trials = [], unlistedRefusals = 0 } = report
   const refusing = [...risks, ...unknownUses].filter(({ refuses }) => refuses)

@@ -78,8 +78,8 @@ export async function sendGuarded<Result>(
 }
 
 /**
- * Wraps the request for a changed check, which the server tries before it saves it. Shows that wait.
- * Cancelling it closes the connection, after which the server saves nothing.
+ * Wraps the request for a changed check, which the server tries before it saves it. Shows that
+ * wait. Cancelling it closes the connection, after which the server saves nothing.
  */
 export function withTrial<Result>(
   send: (params: ApiParams, signal: AbortSignal) => Promise<Result>,

@@ -120,7 +120,8 @@ export const riskTexts = defineTexts(
       `${seconds} s for that. Cancel to keep the current check.`,
     notReady: 'The new check has not passed',
     notReadyDetail:
-      'Cairn has kept the current check. If you save anyway, the instances that fail become unhealthy.',
+      'Cairn has kept the current check. ' +
+      'If you save anyway, the instances that fail become unhealthy.',
     saveAnyway: 'Save anyway',
     trials: ENGLISH_TRIALS,
     emptyGroup: (name: string, selector: string) =>

@@ -252,7 +252,7 @@ export class InstanceActions {
     return isDone
   }
 
-  /** Sends an action. If its preview has risks, first asks with a button that says `confirmText`. */
+  /** Sends an action. If its preview has risks, first asks with the button `confirmText`. */
   #confirmAndAct(
     instance: InstanceJson,
     action: InstanceAction,

@@ -52,8 +52,8 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     }))
     const preview = edits.length > 0 ? await previewChange(id, edits) : {}
     await confirmPreview(preview)
-    // The policy goes first. With the route, DNS never returns a replica, and without the check, the
-    // default TCP check would end the pending state.
+    // The policy goes first. With the route, DNS never returns a replica, and without the check,
+    // the default TCP check would end the pending state.
     const policy = {
       ...id,
       create: isNew,

@@ -15,8 +15,8 @@ export interface TriedInstanceJson {
   readonly address: string
   readonly cluster: string
   /**
-   * `passing` means that it has fewer successes in a row than the check's `rise`, `unchecked` that no
-   * check runs or may run on it, and `untried` that it has no result.
+   * `passing` means that it has fewer successes in a row than the check's `rise`, `unchecked` that
+   * no check runs or may run on it, and `untried` that it has no result.
    */
   readonly outcome: 'passed' | 'passing' | 'failed' | 'unchecked' | 'untried'
   /** The error code of the latest trial, or ''. */

@@ -31,7 +31,7 @@ test.each([
   [`POST /nacos/v1/ns/instance?${INSTANCE}&weight=2`, 'small a'],
   [`POST /nacos/v1/ns/instance?serviceName=b&ip=10.0.0.2&port=80&ephemeral=false`, 'small b'],
   [`DELETE /nacos/v1/ns/instance?${INSTANCE}`, 'small a'],
-  ['POST /cairn/v1/hosts/drain?ip=10.0.0.1', 'small *'],
+  ['POST /cairn/v1/hosts/drain?ip=10.0.0.1', 'all *'],
   ['GET /cairn/v1/host/traffic?ip=10.0.0.1', 'all *'],
   ['GET /cairn/v1/service?serviceName=a', 'all a'],
   ['GET /nacos/v1/ns/instance/list?serviceName=a', 'none'],

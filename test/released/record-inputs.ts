@@ -16,7 +16,9 @@ const VERBS = 'apply|register|instance|service (?:add|set|delete)|canary|export'
 const COMMAND = new RegExp(String.raw`^(?:\./)?cairn ((?:${VERBS}) [^#|>\n]*)`, 'gm')
 const SELECTOR = /`((?:\*|[\w.]+=[^\s`]+))`/g
 
-/** Returns a page's service files and service commands, and its selectors if it is about routing. */
+/**
+ * Returns a page's service files and service commands, and its selectors if it is about routing.
+ */
 function scenarioOfPage(title: string, page: string): Scenario {
   const files = new Map<string, string>()
   const steps: Step[] = []

@@ -1,3 +1,4 @@
+import type { ZoneTable } from '../../src/core/dns/compile/zone-table.ts'
 import {
   findService,
   type RegistryService,
@@ -29,9 +30,14 @@ export class SimZones implements ZonePublisher {
   readonly #digest: Digest
   readonly #clock: EngineClock
 
-  constructor(digest: Digest, clock: EngineClock) {
+  /** A real DNS table, which the guard needs to tell which names work. */
+  readonly table: ZoneTable | undefined
+
+  constructor(digest: Digest, clock: EngineClock, table?: ZoneTable) {
     this.#digest = digest
     this.#clock = clock
+    this.table = table
+    table?.setComplete('always')
   }
 
   hasNames(): boolean {
@@ -54,6 +60,8 @@ export class SimZones implements ZonePublisher {
     }
     this.revision = snapshot.revision
     this.publishCount++
+    for (const ref of touched) this.table?.publish(ref, snapshot)
+    this.table?.finishRound(snapshot.revision)
     for (const ref of touched) {
       const service = findService(snapshot, ref)
       if (service === undefined) this.published.delete(idOf(ref))

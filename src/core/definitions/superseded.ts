@@ -1,7 +1,7 @@
 /**
  * A release that has waited must not undo a newer one. It cannot see who else has changed the
- * service, or from which commit. But it can see that its own plan is no longer the one with which it
- * began, and then gives up.
+ * service, or from which commit. But it can see that its own plan is no longer the one with which
+ * it began, and then gives up.
  */
 import type { Difference } from './plan.ts'
 

@@ -3,8 +3,8 @@
  * as a whole. A larger one takes several, and the server can die after any of them. So no state in
  * between may empty a name, or give a canary more than its share.
  *
- * The policy changes in one write, the *pivot*. Under the old policy, the old answers must hold, and
- * from the pivot on the new ones. The edits of instances are therefore ordered like this:
+ * The policy changes in one write, the *pivot*. Under the old policy, the old answers must hold,
+ * and from the pivot on the new ones. The edits of instances are therefore ordered like this:
  *
  * 1. Before the pivot, if the routing changes:
  *    - New instances that the old routing does not select. They are ready when the pivot does.
@@ -16,8 +16,8 @@
  * 4. The instances that leave, or do not serve.
  *
  * Two kinds of change keep their policy apart from their instances, at any size. A service that
- * routes by role must have that route before it gets an instance, and until the last one is gone. So
- * must a service whose owner leaves, because deleting its record keeps its instances.
+ * routes by role must have that route before it gets an instance, and until the last one is gone.
+ * So must a service whose owner leaves, because deleting its record keeps its instances.
  */
 import { instanceKey, type InstanceKey } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'

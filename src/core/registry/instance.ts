@@ -199,7 +199,9 @@ export interface Instance {
    * instance, and `local` once its application has registered it in Cairn. Absent if unknown.
    */
   readonly home?: 'remote' | 'local' | undefined
-  /** Set if `cairn apply` has added the instance without an owner. A later file may then omit it. */
+  /**
+   * Set if `cairn apply` has added the instance without an owner. A later file may then omit it.
+   */
   readonly isApplied?: true | undefined
 }
 

@@ -19,6 +19,7 @@ export function throwIfRefused(report: RiskReport): RiskReport {
   const names = [...new Set(refusing.map(({ name }) => name))]
   const subject = names.length > 0 ? listNames(names) : 'a name that you may not read'
   const parameter = report.unlistedRefusals === undefined ? 'accept=NAME' : 'acceptAll=true'
-  const message = `the change puts ${subject} at risk; nothing was changed. To accept that, send ${parameter}`
+  const advice = `To accept that, send ${parameter}`
+  const message = `the change puts ${subject} at risk; nothing was changed. ${advice}`
   throw new RefusalError(report, message, 'at_risk')
 }

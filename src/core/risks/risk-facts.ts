@@ -18,7 +18,9 @@ export interface NameViews {
   readonly after: NameView
 }
 
-/** These risks arise only if somebody else, such as an upstream server, answers for the name now. */
+/**
+ * These risks arise only if somebody else, such as an upstream server, answers for the name now.
+ */
 const HIDING_KINDS: ReadonlySet<Risk['kind']> = new Set([
   'hides_answer',
   'hides_domain',

@@ -15,7 +15,9 @@ export interface ServiceEdit<Outcome> {
   readonly addresses?: readonly InstanceAddress[] | undefined
   /** The password that the request sends with a new check. */
   readonly password?: string | undefined
-  /** Describes the edit of the service as it is now. A missing service is passed as an empty one. */
+  /**
+   * Describes the edit of the service as it is now. A missing service is passed as an empty one.
+   */
   intend(service: RegistryService): IntendedChange | 'deletion'
   /** Makes the edit with the given grant. It may be called again after a conflict. */
   write(grant: Grant<WriteService>): MaybePromise<Outcome>

@@ -2,8 +2,8 @@
  * The definitions of one `cairn apply`, as a change that `Releases` can judge and write.
  *
  * All services are planned before the first write, so that an error in one of them changes nothing.
- * Only those that differ then are ever written. A service that somebody else changes during the wait
- * is therefore left alone, unless this change has its own plans for it.
+ * Only those that differ then are ever written. A service that somebody else changes during the
+ * wait is therefore left alone, unless this change has its own plans for it.
  */
 import type { DefinitionRequest } from '../../core/definitions/plan.ts'
 import { isSuperseded } from '../../core/definitions/superseded.ts'

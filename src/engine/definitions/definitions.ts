@@ -144,10 +144,10 @@ export class Definitions {
   }
 
   /**
-   * Writes the differences of a service. The first write is planned from the current state. Planning
-   * again for each further one would cost time quadratic in the size of the service, so those only
-   * check that their own instances are as planned. Either way, no write undoes a concurrent drain or
-   * another owner's change, and repeating an interrupted request completes it.
+   * Writes the differences of a service. The first write is planned from the current state.
+   * Planning again for each further one would cost time quadratic in the size of the service, so
+   * those only check that their own instances are as planned. Either way, no write undoes a
+   * concurrent drain or another owner's change, and repeating an interrupted request completes it.
    */
   async write(
     grant: Grant<WriteService>,

@@ -342,9 +342,9 @@ export class ProbeDriver implements Disposable {
   }
 
   /**
-   * Makes an instance healthy that has failed its saved check, but has passed the one that a release
-   * is about to save. Does nothing unless this member decides its health. If the release then does
-   * not switch, the saved check takes the instance down again.
+   * Makes an instance healthy that has failed its saved check, but has passed the one that a
+   * release is about to save. Does nothing unless this member decides its health. If the release
+   * then does not switch, the saved check takes the instance down again.
    */
   vouch(ref: ServiceRef, key: InstanceKey): void {
     const target = this.#targets.find(ref, key)

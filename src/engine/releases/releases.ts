@@ -5,8 +5,8 @@
  * and a whole directory of service files are treated alike:
  *
  * 1. If the change has a risk that refuses it, and that no wait can end, it is refused at once.
- * 2. If it moves traffic or changes a check, instances are tried until `core/definitions/rollout.ts`
- *    is satisfied. Most changes need no trial, and skip this step.
+ * 2. If it moves traffic or changes a check, instances are tried until
+ *    `core/definitions/rollout.ts` is satisfied. Most changes need no trial, and skip this step.
  * 3. The guard judges the change once more, and writes it in the same step.
  *
  * Nothing is stored before step 3, and the wait lasts only as long as its request. A release that
@@ -341,8 +341,9 @@ class Release<W extends Action, Outcome> {
   }
 
   /**
-   * The switch stores the health of a persistent instance. An ephemeral one has no stored health, so
-   * the member that checks it must make it healthy first. Returns true if the switch waits for that.
+   * The switch stores the health of a persistent instance. An ephemeral one has no stored health,
+   * so the member that checks it must make it healthy first. Returns true if the switch waits for
+   * that.
    */
   #vouchForEphemeral(trials: readonly ServiceTrials[]): boolean {
     for (const { ref, provenKeys } of trials) {
@@ -354,8 +355,9 @@ class Release<W extends Action, Outcome> {
   }
 
   /**
-   * Returns true if a change only replaces checks, and an instance keeps failing the new one although
-   * the saved one has had enough runs to take it down. Nothing is starting, so waiting cannot help.
+   * Returns true if a change only replaces checks, and an instance keeps failing the new one
+   * although the saved one has had enough runs to take it down. Nothing is starting, so waiting
+   * cannot help.
    */
   #isHopeless(): boolean {
     if (this.#plans.values().some(({ forecast }) => forecast.triesGainers)) return false

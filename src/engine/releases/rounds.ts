@@ -2,7 +2,9 @@ import { millis } from '../../kernel/brand.ts'
 import { ignore } from '../../kernel/errors.ts'
 import type { EngineClock } from '../ports.ts'
 
-/** The rounds of trials that a release has begun. A round with a hanging check outlasts the next. */
+/**
+ * The rounds of trials that a release has begun. A round with a hanging check outlasts the next.
+ */
 export class Rounds {
   readonly #clock: Pick<EngineClock, 'now' | 'after'>
   readonly #running = new Set<Promise<void>>()

@@ -142,14 +142,15 @@ export class Trials {
       return
     }
     trial.state = addTrialResult(trial.state, finding, thresholdsOf(trial.check))
-    // If an instance's health lags behind its trial, its saved check runs at once too. It then meets
-    // `rise` or `fall` within seconds, whatever the interval is.
+    // If an instance's health lags behind its trial, its saved check runs at once too. It then
+    // meets `rise` or `fall` within seconds, whatever the interval is.
     if (!candidate.isNew && healthy !== (finding.outcome === 'passed')) trials.hurry(ref, [key])
   }
 
   /**
-   * A trial leaves nothing in the history, but it can send a stored password to a new address, or run
-   * any query with it. So the audit log gets each such address, and each check that is not saved.
+   * A trial leaves nothing in the history, but it can send a stored password to a new address, or
+   * run any query with it. So the audit log gets each such address, and each check that is not
+   * saved.
    */
   #logOnce(grant: Grant<Action>, { ref, candidate, trial: { check } }: DueTrial): void {
     if (!candidate.isNew && !candidate.hasUnsavedCheck) return

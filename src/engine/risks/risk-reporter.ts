@@ -91,7 +91,9 @@ function* sortRisks(
   }
 }
 
-/** Collects a report. It lists what the user may read, as far as there is room, and counts the rest. */
+/**
+ * Collects a report. It lists what the user may read, as far as there is room, and counts the rest.
+ */
 class ReportBuilder {
   readonly #grant: Grant<Action>
   readonly #request: GuardRequest

@@ -217,6 +217,17 @@ export class HttpFixture implements AsyncDisposable {
     return { status: answer.statusCode, text: answer.payload, headers: answer.headers }
   }
 
+  /** Lets simulated time pass until a request has ended, as one that runs checks needs. */
+  async whileTimePasses<T>(pending: Promise<T>): Promise<T> {
+    const state = { hasEnded: false }
+    void Promise.allSettled([pending]).then(() => (state.hasEnded = true))
+    for (;;) {
+      await new Promise(setImmediate)
+      if (state.hasEnded) return pending
+      this.clock.pass(5)
+    }
+  }
+
   async text(request: string, form?: string): Promise<string> {
     const { status, text } = await this.request(request, form)
     return status === 200 ? text : `${status} ${text}`

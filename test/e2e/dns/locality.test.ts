@@ -120,7 +120,13 @@ test('a promotion that leaves a site without addresses warns, and degrades the n
   await api.call('POST', `/nacos/v1/ns/service?serviceName=web&metadata=${metadata}`)
   await api.register('web', '172.16.0.1', 80, '&ephemeral=false&clusterName=bj&metadata=v%3D2')
   await api.register('web', '172.17.0.1', 80, '&ephemeral=false&clusterName=sh')
-  const { stderr } = await runCairn(['canary', 'promote', 'web', `--server=${server.url}`])
+  const { stderr } = await runCairn([
+    'canary',
+    'promote',
+    'web',
+    '--accept=web.nacos',
+    `--server=${server.url}`,
+  ])
   expect(stderr).toContain('clients in sh would get no healthy instance for web.nacos')
   expect(stderr).toMatch(/^first start the new version .*\nstop the old instances/m)
   await eventually(async () => {

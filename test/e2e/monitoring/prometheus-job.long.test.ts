@@ -12,7 +12,9 @@ interface Job {
   readonly authorization: { readonly credentials: string }
 }
 
-/** Runs the manual's recipe in a folder. `cairn prometheus job` prints `job`, or fails without it. */
+/**
+ * Runs the manual's recipe in a folder. `cairn prometheus job` prints `job`, or fails without it.
+ */
 function runRecipe(folder: string, job: string): void {
   const page = readFileSync(new URL('../../../docs/operations/monitoring.md', import.meta.url))
   const recipe = parseExamples(String(page)).find(({ script }) => script.includes('promtool'))

@@ -53,7 +53,8 @@ async function fill(api: NacosApi): Promise<void> {
     ['10.0.1.3', EPHEMERAL],
   ]) {
     await api.register('drained', ip ?? '', 80, kind)
-    if (ip !== '10.0.1.3') await api.call('POST', `${DRAIN}?serviceName=drained&ip=${ip}&port=80`)
+    const drain = `${DRAIN}?serviceName=drained&ip=${ip}&port=80&accept=drained.nacos`
+    if (ip !== '10.0.1.3') await api.call('POST', drain)
   }
 }
 

@@ -1,3 +1,6 @@
+import { ZoneTable } from '../../../src/core/dns/compile/zone-table.ts'
+import { createTable } from '../../../src/core/dns/table/memory.ts'
+import { tableSettings } from '../../core/dns/answer/fixture.ts'
 import type { ProbeResult } from '../../../src/core/health/check.ts'
 import type { SimHost } from '../../sim/cluster/host.ts'
 import { SimRandom } from '../../sim/random.ts'
@@ -24,6 +27,8 @@ export async function startCheckedCluster(
 ): Promise<CheckedCluster> {
   const sim = new RoleSimulation(size, new SimRandom(1))
   for (const database of sim.databases) sim.setState(database, 'replica')
+  for (const host of sim.hosts)
+    host.createDnsTable = () => new ZoneTable(createTable(1 << 22, 1, 2), tableSettings())
   await sim.start(new Map(), interval)
   await sim.pass(runMs)
   const owner = sim.hosts.find(

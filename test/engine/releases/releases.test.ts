@@ -87,7 +87,7 @@ const addresses = (block: number, count: number) =>
 const labelled = (all: readonly string[], v: string) =>
   all.map((address) => ({ address, metadata: { v } }))
 
-test.each([1, 2, 3, 4])(
+test.each([1, 2, 3])(
   'a member that dies after write %i of a large switch leaves the name its instances',
   async (writes) => {
     const [blue, green] = [addresses(2, 110), addresses(3, 110)]

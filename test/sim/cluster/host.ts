@@ -124,6 +124,8 @@ export class SimHost {
   isBlank = false
   /** How long new connections wait to be read. Infinity stands for a full accept queue. */
   lagMs = 0
+  /** Set before the start by a simulation that needs real DNS names. */
+  createDnsTable: (() => SimZones['table']) | undefined
 
   constructor(name: MemberName, deps: SimHostDeps) {
     this.name = name
@@ -168,7 +170,7 @@ export class SimHost {
     this.isBlank = clock.now() - this.#savedAt > 5_000
     const own = this.#clock(boot)
     this.#copy = new SimEphemeralStore(clock, this.#disk)
-    this.zones = new SimZones(digest, own)
+    this.zones = new SimZones(digest, own, this.createDnsTable?.())
     const isLost = (ip: string): boolean => {
       const isCut = network.isCut(this.name, ip) || network.isCut(ip, this.name)
       return isCut || !this.#deps.isUp(ip)
@@ -187,6 +189,7 @@ export class SimHost {
           }),
         },
         zones: this.zones,
+        zoneTable: this.zones.table,
         telemetry: new SimTelemetry(digest, own),
         store: this.#storeLink(boot),
         copy: this.#copy,

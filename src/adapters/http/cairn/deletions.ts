@@ -11,7 +11,9 @@ import type { ReadService, WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 
-/** Returns the endpoints that delete an instance or a service. Those of Nacos' API have no guard. */
+/**
+ * Returns the endpoints that delete an instance or a service. Those of Nacos' API have no guard.
+ */
 export function deletionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const { naming, guardedChanges } = deps
   const instance = guardedEndpoint(deps, {

@@ -129,8 +129,9 @@ function planToJson(
 }
 
 /**
- * Responds like any route if the release needs no wait. Otherwise the response begins with the wait,
- * and has one JSON object per line. Its status is then 200, so the last line tells how it ended.
+ * Responds like any route if the release needs no wait. Otherwise the response begins with the
+ * wait, and has one JSON object per line. Its status is then 200, so the last line tells how it
+ * ended.
  */
 function replyWithProgress(
   deps: HttpDeps,

@@ -92,7 +92,9 @@ export class Release {
     }
   }
 
-  /** Returns true if the user agrees to remove unlisted instances. Throws if nobody can be asked. */
+  /**
+   * Returns true if the user agrees to remove unlisted instances. Throws if nobody can be asked.
+   */
   async #decideOnUnlisted(part: readonly Target[]): Promise<boolean> {
     const open = part.filter((it) => this.plans.get(it)?.unlisted && !this.#pruned.has(it))
     if (open.length === 0) return false

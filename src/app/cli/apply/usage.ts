@@ -78,7 +78,9 @@ export interface ApplyArgs {
   readonly paths: readonly string[]
   readonly flags: FlagValues<ApplyFlag>
   readonly owner: string | undefined
-  /** Undefined without `--prune`. Each table is then complete, unless it is of a kind that is not. */
+  /**
+   * Undefined without `--prune`. Each table is then complete, unless it is of a kind that is not.
+   */
   readonly isPrune: boolean | undefined
   readonly isForce: boolean
   readonly isDryRun: boolean

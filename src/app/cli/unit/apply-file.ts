@@ -21,7 +21,9 @@ import { listWarnings } from '../risks.ts'
 
 const OUTPUT = { output: 'table', isDryRun: false } as const
 
-/** Returns the exit code. A dry run comes first, so that an error in one service changes nothing. */
+/**
+ * Returns the exit code. A dry run comes first, so that an error in one service changes nothing.
+ */
 export async function applyUnitFile(
   path: string,
   owner: string,

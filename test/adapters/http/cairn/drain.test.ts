@@ -19,7 +19,8 @@ async function phaseOf(fixture: HttpFixture): Promise<unknown> {
 
 test('a drain reports when the instance leaves DNS answers and caches', async () => {
   await using fixture = await withInstance()
-  expect(await fixture.json(`POST ${DRAIN}?${WHO}`)).toEqual({
+  expect(await fixture.json(`POST ${DRAIN}?${WHO}`)).toMatchObject({
+    risks: [{ kind: 'no_healthy_instance', name: 'orders.nacos' }],
     namespace: 'public',
     service: 'DEFAULT_GROUP@@orders',
     ip: '10.0.0.7',

@@ -45,7 +45,7 @@ test('the history shows the DNS state at a past time, with reasons', async () =>
   await fixture.text(`POST ${INSTANCE}?serviceName=orders&ip=10.0.0.8&port=80`)
   fixture.clock.pass(20_000)
   await fixture.text(`PATCH ${INSTANCE}?${ORDERS}&ephemeral=false&weight=2`)
-  await fixture.text(`POST /cairn/v1/instance/drain?${ORDERS}&ephemeral=false`)
+  await fixture.text(`POST /cairn/v1/instance/drain?${ORDERS}&ephemeral=false&acceptAll=true`)
   fixture.clock.pass(60_000)
   await fixture.text(`DELETE ${INSTANCE}?${ORDERS}&ephemeral=false`)
   fixture.clock.pass(60_000)
@@ -149,7 +149,7 @@ test('a policy change lists its fields and its author, but no secret', async () 
   ])
   const setCheck = (check: object, more = ''): Promise<string> =>
     fixture.text(
-      `PUT /cairn/v1/service/check?serviceName=orders${more}`,
+      `PUT /cairn/v1/service/check?serviceName=orders&acceptAll=true${more}`,
       `check=${encodeURIComponent(JSON.stringify(check))}`,
     )
   await setCheck({ type: 'redis', password: 'first' })

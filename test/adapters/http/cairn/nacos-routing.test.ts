@@ -51,7 +51,7 @@ test('a Java 1.x provider never recognizes an entry with a computed weight as it
     return `${hosts[0]?.serviceName} ${hosts[0]?.weight}`
   }
   const java = 'Nacos-Java-Client:v1.4.8'
-  await define(http, { split: { 'version=v2': 10 } })
+  await define(http, { split: { 'version=v2': 0 } })
   expect(await readEntry(java)).toBe('DEFAULT_GROUP@@web 1')
   await define(http, { nacos_routing: true })
   for (const agent of [java, 'Nacos-Java-Client:v1.3.1', 'Nacos-Java-Client:vnull'])
@@ -76,7 +76,7 @@ test("a library's routed list does not become empty when its last host is draine
     await http.text(`POST /nacos/v1/ns/instance?serviceName=web&port=80&ip=${ip}`)
   await http.text('POST /cairn/v1/hosts/drain?ip=10.0.0.1')
   expect(await http.hosts('serviceName=web')).toBe(`${CANARY}:80/DEFAULT+`)
-  await http.text(`POST /cairn/v1/hosts/drain?ip=${CANARY}`)
+  await http.text(`POST /cairn/v1/hosts/drain?ip=${CANARY}&accept=web.nacos`)
   const list = 'GET /nacos/v1/ns/instance/list?serviceName=web'
   const { text } = await http.request(list, undefined, GO_CLIENT)
   const hosts = ips.map((ip) => ({ ip, healthy: false, enabled: false }))

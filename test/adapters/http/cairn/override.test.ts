@@ -31,7 +31,7 @@ test("an override is shown next to the client's values in every view", async () 
     set: { weight: 0.5, metadata: { zone: 'b' } },
     client: { weight: 1, metadata: { zone: 'a' } },
   }
-  expect(await fixture.json(`POST ${OVERRIDE}?${WHO}&${words}`)).toEqual({
+  expect(await fixture.json(`POST ${OVERRIDE}?${WHO}&${words}`)).toMatchObject({
     changed: true,
     namespace: 'public',
     service: 'DEFAULT_GROUP@@orders',

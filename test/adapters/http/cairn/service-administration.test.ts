@@ -19,25 +19,20 @@ class Fixture extends HttpFixture {
   }
 
   testCheck(check: unknown, more = ''): Promise<JsonObject> {
-    return this.#post('check/test', `serviceName=db&check=${encode(check)}${more}`)
+    return this.#send('POST', 'check/test', `serviceName=db&check=${encode(check)}${more}`)
   }
 
-  /** Runs one round of a release's trials. */
-  tryDefinition(definition: unknown): Promise<JsonObject> {
-    const form = `serviceName=db&definition=${encode(definition)}`
-    return this.#post('definition/check/test', form)
+  setCheck(check: unknown): Promise<JsonObject> {
+    return this.#send('PUT', 'check', `serviceName=db&check=${encode(check)}`)
   }
 
-  /** Lets virtual time pass while the request is pending. */
-  async #post(path: string, form: string): Promise<JsonObject> {
-    const pending = this.request(`POST ${SERVICE}/${path}`, form)
-    for (let i = 0; i < 1_000; i++) {
-      const tick = new Promise<undefined>((resolve) => void setImmediate(resolve, undefined))
-      const response = await Promise.race([pending, tick])
-      if (response !== undefined) return { status: response.status, ...JSON.parse(response.text) }
-      this.clock.pass(5)
-    }
-    return expect.fail('the test did not finish')
+  release(definition: unknown, more = ''): Promise<JsonObject> {
+    return this.#send('PUT', 'definition', `serviceName=db&definition=${encode(definition)}${more}`)
+  }
+
+  async #send(method: string, path: string, form: string): Promise<JsonObject> {
+    const response = await this.whileTimePasses(this.request(`${method} ${SERVICE}/${path}`, form))
+    return { status: response.status, ...JSON.parse(response.text) }
   }
 
   /** Enables authentication, and returns the headers of a user with one role. */
@@ -52,24 +47,23 @@ class Fixture extends HttpFixture {
   }
 }
 
-describe('POST /service/definition/check/test', () => {
+describe('a release', () => {
   test('sends a stored password only where the stored check sends it', async () => {
     await using fixture = new Fixture()
     await fixture.add('10.0.0.1')
     const stored = { ...POSTGRES, password: 'secret' }
-    await fixture.text(`PUT ${SERVICE}/check?serviceName=db`, `check=${encode(stored)}`)
+    await fixture.setCheck(stored)
     const probe = vi.spyOn(fixture.prober, 'probe')
     const check = { ...POSTGRES, timeout: '2s' }
-    expect(await fixture.tryDefinition({ check: { ...check, port: 81 } })).toMatchObject({
-      state: 'ready',
-      instances: [{ outcome: 'unchecked', error: 'needs_password' }],
-    })
-    await fixture.tryDefinition({ check })
-    await fixture.tryDefinition({ check: { ...check, port: 82, password: 'secret' } })
+    await fixture.release({ check })
+    await fixture.release({ check: { ...check, port: 82, password: 'secret' } })
     const sent = probe.mock.calls
       .filter(([{ checker }]) => checker.timeoutMs === 2_000)
       .map(([{ port, checker }]) => `${port} ${passwordOf(checker)}`)
-    expect(sent).toEqual(['5432 secret', '82 secret'])
+    expect(new Set(sent)).toEqual(new Set(['5432 secret', '82 secret']))
+    expect(await fixture.release({ check: { ...check, port: 81 } })).toMatchObject({
+      trials: [{ instances: [{ outcome: 'unchecked', error: 'needs_password' }] }],
+    })
   })
 
   test('tries the instances that hold up the switch before a large idle colour', async () => {
@@ -77,17 +71,32 @@ describe('POST /service/definition/check/test', () => {
     for (let i = 1; i <= 60; i++) await fixture.add(`10.0.0.${i}`, '&weight=0')
     await fixture.add('10.0.1.1')
     for (let i = 1; i <= 60; i++) fixture.prober.targets.set(`10.0.0.${i}:81`, LOST)
-    const check = { type: 'tcp', port: 81, timeout: '2500ms' }
-    expect(await fixture.tryDefinition({ check })).toMatchObject({ state: 'ready' })
+    const check = { type: 'tcp', port: 81, timeout: '2500ms', rise: 1 }
+    const began = fixture.clock.now()
+    expect(await fixture.release({ check })).toMatchObject({ status: 200 })
+    expect(fixture.clock.now() - began).toBeLessThan(2_500)
   })
 
   test('runs no check for a client that asks too fast', async () => {
     await using fixture = new Fixture()
     await fixture.add('10.0.0.1')
-    const states = []
-    for (let i = 0; i < 21; i++)
-      states.push((await fixture.tryDefinition({ check: { type: 'http' } }))['state'])
-    expect(states.slice(-2)).toEqual(['ready', 'waiting'])
+    const statuses = []
+    for (let port = 1; port <= 25; port++) {
+      const check = { type: 'http', port, rise: 1 }
+      statuses.push((await fixture.release({ check }, '&timeout=0'))['status'])
+    }
+    expect([statuses[0], statuses.at(-1)]).toEqual([200, 409])
+  })
+
+  test('is refused while too many others are waiting', async () => {
+    await using fixture = new Fixture()
+    await fixture.add('10.0.0.1')
+    const form = `serviceName=db&definition=${encode({ route: 'v=2' })}&timeout=2`
+    const send = () => fixture.request(`PUT ${SERVICE}/definition`, form)
+    const responses = await fixture.whileTimePasses(Promise.all(Array.from({ length: 101 }, send)))
+    const refused = responses.filter(({ status }) => status === 503)
+    expect(refused.map(({ text }) => text)).toEqual([expect.stringContaining('releases_max')])
+    expect(fixture.member.releases.waiting).toBe(0)
   })
 
   test.each([
@@ -96,7 +105,7 @@ describe('POST /service/definition/check/test', () => {
   ])('answers the role %s with %d', async (role, status) => {
     await using fixture = new Fixture()
     await fixture.add('10.0.0.1')
-    const route = `POST ${SERVICE}/definition/check/test`
+    const route = `PUT ${SERVICE}/definition`
     const form = `serviceName=db&definition=${encode({ ttl: '5s' })}`
     expect(await fixture.request(route, form, await fixture.signIn(role))).toMatchObject({ status })
   })
@@ -142,7 +151,7 @@ describe('POST /service/check/test', () => {
     await using fixture = new Fixture()
     await fixture.add('10.0.0.1')
     const stored = { ...POSTGRES, password: 'secret', tls: true }
-    await fixture.text(`PUT ${SERVICE}/check?serviceName=db`, `check=${encode(stored)}`)
+    await fixture.setCheck(stored)
     const same = { ...POSTGRES, tls: true, timeout: '2s' }
     const probe = vi.spyOn(fixture.prober, 'probe')
     const sent = (): readonly string[] =>

@@ -155,7 +155,7 @@ test('--wait fails while a member serves the host, and only names who is silent'
   expect([await confirm(), read()]).toEqual([false, expect.stringContaining('member b')])
 })
 
-test('a drain that leaves only a rolled-back canary warns, and degrades the name', async () => {
+test('a drain that leaves only a rolled-back canary is refused, or degrades the name', async () => {
   await using http = new HttpFixture()
   const { host } = await openTerminal(http)
   await http.text('POST /nacos/v1/ns/service?serviceName=a', 'metadata={"dns.split":"v=2:0"}')
@@ -166,7 +166,8 @@ test('a drain that leaves only a rolled-back canary warns, and degrades the name
     return http.text('GET /cairn/v1/services')
   }
   expect(await status()).not.toContain('zero_share')
-  expect(await host('drain')).toContain('all lookups of a.nacos would go to a version')
+  await expect(host('drain')).rejects.toThrow('puts a.nacos at risk')
+  expect(await host('drain', 'accept-all')).toContain('100% of a.nacos')
   expect(await status()).toMatch(/"degraded".*"zero_share"/)
-  expect(await host('drain')).not.toContain('all lookups')
+  expect(await host('drain')).not.toContain('100% of')
 })

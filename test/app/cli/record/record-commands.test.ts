@@ -89,7 +89,9 @@ test("a host's other names are reported, and move with one command", async () =>
   expect((await run('record', 'export')).replaceAll('\t60\tIN\t', ' ')).toContain(
     'files. CNAME\tnas.lan.\nnas. CNAME\tfiles.\nnas.lan. A\t10.0.0.6\npair.lan. A\t10.0.0.50\n',
   )
-  expect(await run('record', 'delete', 'files')).toContain('aliases still point to it: nas.')
+  expect(await run('record', 'delete', 'files')).toContain('puts nas at risk')
+  const deletion = await run('record', 'delete', 'files', '--accept=nas')
+  expect(deletion).toContain('aliases still point to it: nas.')
   await run('record', 'add', 'old', '10.0.0.50')
   expect(await run('record', 'delete', 'old')).toContain('cairn record delete 10.0.0.50')
   await run('record', 'delete', '10.0.0.50')

@@ -17,7 +17,9 @@ beforeEach(async () => {
 })
 afterEach(() => fixture[Symbol.asyncDispose]())
 
-/** Runs a command whose flags are written `--NAME=VALUE` or `--NAME`, and returns all its output. */
+/**
+ * Runs a command whose flags are written `--NAME=VALUE` or `--NAME`, and returns all its output.
+ */
 async function cairn(line: string): Promise<string> {
   const [name = '', ...words] = line.split(' ')
   const flags = words.flatMap((word) => {
@@ -29,7 +31,9 @@ async function cairn(line: string): Promise<string> {
   if (typeof job !== 'function') throw new Error(job)
   let printed = ''
   const write = (text: string): void => void (printed += text)
-  await job({ url, zone: 'nacos.', write, writeStderr: write } as CommandContext)
+  const running = job({ url, zone: 'nacos.', write, writeStderr: write } as CommandContext)
+  // A release waits for its trials.
+  await (name === 'apply' ? fixture.whileTimePasses(running) : running)
   return printed
 }
 
@@ -75,7 +79,7 @@ test('a changed service file starts the same canary again', async () => {
   const file = join(folder.path, 'web.toml')
   const apply = (split: string): Promise<string> => {
     writeFileSync(file, `[service.web]\nttl = "1s"\n${split}\n`)
-    return cairn(`apply ${file} --owner=web --prune`)
+    return cairn(`apply ${file} --owner=web --prune --accept=web.nacos`)
   }
   await cairn('register web 10.0.0.1:80 --persistent')
   for (const between of ['split = { "v=2" = 0 }', '']) {

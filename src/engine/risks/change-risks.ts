@@ -44,6 +44,9 @@ interface Deps
   readonly answers: AnswerPolicy
 }
 
+/** Every change is judged, and one client such as Ansible may send hundreds at once. */
+const QUEUED_MAX = { total: 2_000, perClient: 1_000 } as const
+
 /** One change for whose risks a caller asks, and may ask again after a conflict. */
 export interface RiskQuery extends GuardRequest {
   readonly upstream: UpstreamFacts
@@ -76,7 +79,7 @@ export class ChangeRisks {
 
   constructor(deps: Deps) {
     this.#deps = deps
-    this.#scans = new ScanQueue(deps.clock)
+    this.#scans = new ScanQueue(deps.clock, QUEUED_MAX)
   }
 
   /** `isBulk` is false only for the few records that a person has typed (see `UpstreamFacts`). */

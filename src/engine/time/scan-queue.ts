@@ -4,20 +4,28 @@ import { yieldToEventLoop } from './time-slicer.ts'
 
 /** Items examined per event-loop tick, which takes 0.5 ms typically and 3 ms at worst. */
 const SLICE = 1_000
-/** Maximum number of queued scans, in total and per client. */
-const WAITING_MAX = 100
-const WAITING_EACH_MAX = 10
+
+/** Maximum number of queued scans. */
+interface ScanLimits {
+  readonly total: number
+  readonly perClient: number
+}
 
 /** Runs full scans one at a time, yielding to the event loop between slices. */
 export class ScanQueue {
   readonly #clock: Pick<EngineClock, 'after'>
+  readonly #limits: ScanLimits
   #last: Promise<unknown> = Promise.resolve()
   /** Number of queued scans per client. */
   readonly #waiting = new Map<string, number>()
   #size = 0
 
-  constructor(clock: Pick<EngineClock, 'after'>) {
+  constructor(
+    clock: Pick<EngineClock, 'after'>,
+    limits: ScanLimits = { total: 100, perClient: 10 },
+  ) {
     this.#clock = clock
+    this.#limits = limits
   }
 
   /** Queues a scan and returns the matching items in order. */
@@ -32,8 +40,9 @@ export class ScanQueue {
   /** Queues an arbitrary scan. Throws `overloaded` if too many are waiting. */
   async enqueue<T>(client: string, scan: () => Promise<T>): Promise<T> {
     const waiting = this.#waiting.get(client) ?? 0
-    if (waiting >= WAITING_EACH_MAX) throw tooMany(`${WAITING_EACH_MAX} searches from this client`)
-    if (this.#size >= WAITING_MAX) throw tooMany(`${WAITING_MAX} searches`)
+    const { total, perClient } = this.#limits
+    if (waiting >= perClient) throw tooMany(`${perClient} searches from this client`)
+    if (this.#size >= total) throw tooMany(`${total} searches`)
     this.#count(client, 1)
     const result = this.#last.then(scan)
     this.#last = result.finally(() => this.#count(client, -1)).catch(() => undefined)

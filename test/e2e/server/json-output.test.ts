@@ -46,7 +46,7 @@ const EXAMPLES = [
   'history web',
   'callers web',
   'reinstate web 127.0.0.2:80',
-  'service set web route=role=primary',
+  'service set web route=role=primary --accept-all',
   'primary web',
   'cluster owner web',
   'instance delete web 127.0.0.2:80',

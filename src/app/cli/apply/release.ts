@@ -105,9 +105,9 @@ export class Release {
     if (!this.#guard.mayAsk) {
       this.#printRefusal({})
       throw new RiskError(
-        "without --owner, Cairn cannot tell a deleted line from another host's file; nothing was " +
-          'changed. Apply the complete files once with --owner LABEL, and from then on it removes ' +
-          'what they omit. To keep the instances, add --prune=false',
+        "without --owner, Cairn cannot tell a deleted line from another host's file; nothing " +
+          'was changed. Apply the complete files once with --owner LABEL, and from then on it ' +
+          'removes what they omit. To keep the instances, add --prune=false',
       )
     }
     await this.#guard.confirm('Remove those instances?')

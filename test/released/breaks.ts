@@ -142,6 +142,44 @@ export const BREAKS: readonly Break[] = [
     upgradeStep: 'and the field `minVersion` of a zone key | The [steps before a rollback]',
     responseFields: ['GET /cairn/v1/zone/keys keys[].minVersion'],
   },
+  {
+    upgradeStep: '| PUT `/cairn/v1/definitions`, which runs the whole release |',
+    routes: ['POST /cairn/v1/service/definition/check/test'],
+    requests: [
+      'POST /cairn/v1/definitions/impact?trials=true&wait=true&definitions=%5B%7B%22serviceName%22:%22released%22,%22definition%22:%22%7B%7D%22%7D%5D',
+      'PUT /cairn/v1/service/definition?serviceName=released&owner=git&prune=true&step=prepare&definition={"instances":["127.0.1.62:80"],"check":{"type":"none"}}',
+    ],
+    responseFields: [
+      'POST /cairn/v1/definitions/impact undecidedInstances',
+      // The refused request above stages no instance.
+      'GET /cairn/v1/service instances[].isStaged',
+    ],
+    schemas: ['RolloutJson', 'TrialResponse'],
+  },
+  {
+    upgradeStep:
+      'If a script makes a change that breaks a working name on purpose, add `--accept NAME`',
+    transcript: [
+      // An alias leads to this name. Its record then stays until the zone is deleted.
+      {
+        command: 'cairn record delete nas.corp.example',
+        before: 'deleted nas.corp.example. A 192.0.2.6 (TTL 60, reverse, short name) # storage',
+        after: '[exit 3]',
+      },
+      { command: 'cairn zone delete corp.example --yes', before: '4 deleted', after: '5 deleted' },
+    ],
+    inputs: ['random 93, step 3'],
+  },
+  {
+    upgradeStep: 'If a script reads the exit code of `--dry-run`, expect 3',
+    transcript: [
+      {
+        command: 'cairn service delete shopfront --dry-run',
+        before: 'would delete the instance 127.0.1.60:80\nwould delete the service shopfront',
+        after: '[exit 3]',
+      },
+    ],
+  },
 ]
 
 /** Lists the parts of one kind of fixture that the breaks name. */

@@ -20,7 +20,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   synopsis: 'FILE|DIRECTORY...',
   summary: 'make the server match service files',
   flags: {
-    'dry-run': switchFlag('only print the differences; exit 1 if there are any'),
+    'dry-run': switchFlag('only print the differences; exit 1 if there are any, 3 if refused'),
     owner: valueFlag('LABEL', 'record LABEL as the owner of the instances and the policy'),
     prune: switchFlag(
       "also remove the owner's services that the files omit; --prune=false removes nothing",
@@ -40,8 +40,9 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
   in time, nothing changes, and the command exits with 3. To move the traffic of
   one name without checks, add --accept NAME.
 
-  With --owner, the owner's instances and keys that a service's table omits are
-  removed.
+  With --owner, the command removes the owner's instances and keys that a
+  service's table omits. If the table has no instances key, has a :PORT address
+  or routes by role, that takes --prune.
 
       [service.web]
       instances = ["10.0.0.11:8080", ":8080"]      # :8080 is this host
@@ -78,9 +79,7 @@ export interface ApplyArgs {
   readonly paths: readonly string[]
   readonly flags: FlagValues<ApplyFlag>
   readonly owner: string | undefined
-  /**
-   * Undefined without `--prune`. Each table is then complete, unless it is of a kind that is not.
-   */
+  /** Undefined without `--prune`. The kind of each table then says whether it is complete. */
   readonly isPrune: boolean | undefined
   readonly isForce: boolean
   readonly isDryRun: boolean

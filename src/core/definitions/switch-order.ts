@@ -60,7 +60,7 @@ export interface SwitchInput {
 /** Returns the writes of a switch, in order. */
 export function orderSwitch(input: SwitchInput): readonly (readonly SwitchEdit[])[] {
   const { plan, before, after, isOwnerLeaving } = input
-  const edits = listInstanceEdits(plan, input.provenKeys)
+  const edits = listInstanceEdits(plan, listRecovering(input))
   if (isOwnerLeaving || usesRoles(before.settings) || usesRoles(after.settings)) {
     // Removals share a write with additions, so that a server never has its old and new address.
     const parts = [editsFor(plan.settingsWithPolicy), edits, editsFor(plan.settingsAfterPruning)]
@@ -88,15 +88,23 @@ export function listEdits(plan: Plan): readonly SwitchEdit[] {
   return [...editsFor(finalSettingsOf(plan)), ...listInstanceEdits(plan, new Set())]
 }
 
+/**
+ * Returns the proven instances that are still unhealthy. A switch is planned again before its
+ * pivot, and would never get there if it wrote the instances of its earlier writes once more.
+ */
+function listRecovering({ before, provenKeys }: SwitchInput): ReadonlySet<InstanceKey> {
+  return new Set(provenKeys.values().filter((key) => before.instances.get(key)?.down === 'checks'))
+}
+
 function listInstanceEdits(
   { puts, removals }: Plan,
-  provenKeys: ReadonlySet<InstanceKey>,
+  recoveringKeys: ReadonlySet<InstanceKey>,
 ): readonly InstanceEdit[] {
   const edits = puts.map((put): InstanceEdit => {
     const { ip, port, cluster } = put.to
     return { kind: 'put', key: instanceKey('persistent', ip, port, cluster), put }
   })
-  const recovered = provenKeys.difference(new Set(edits.map(({ key }) => key)))
+  const recovered = recoveringKeys.difference(new Set(edits.map(({ key }) => key)))
   return [
     ...edits,
     ...Array.from(recovered, (key): InstanceEdit => ({ kind: 'recovery', key })),

@@ -87,6 +87,15 @@ const addresses = (block: number, count: number) =>
 const labelled = (all: readonly string[], v: string) =>
   all.map((address) => ({ address, metadata: { v } }))
 
+test('a large release adds new instances before their route, and then completes', async () => {
+  const [blue, green] = [addresses(2, 60), addresses(3, 60)]
+  const table = { instances: labelled(blue, '1'), route: 'v=1' }
+  const { sim, a, served } = await start(table, [...blue, ...green])
+  const next = follow(release(a.member, WEB, { instances: labelled(green, '2'), route: 'v=2' }))
+  await sim.pass(10_000)
+  expect([next.state, served().toSorted()]).toEqual(['done', green.toSorted()])
+})
+
 test.each([1, 2, 3])(
   'a member that dies after write %i of a large switch leaves the name its instances',
   async (writes) => {

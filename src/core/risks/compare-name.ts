@@ -17,12 +17,13 @@ import {
 } from './risk-rules.ts'
 import type { Risk } from './risk.ts'
 
-export interface Comparison extends Pick<
-  Surroundings,
-  'findUpstream' | 'hasTransfers' | 'hasSecondary'
-> {
+/** Cairn's names before and after a change, and what is known about the names beyond them. */
+export interface NameViews extends Pick<Surroundings, 'findUpstream'> {
   readonly before: NameView
   readonly after: NameView
+}
+
+export interface Comparison extends NameViews, Pick<Surroundings, 'hasTransfers' | 'hasSecondary'> {
   readonly clientKinds: readonly ClientKind[]
 }
 
@@ -50,7 +51,12 @@ export function compareName(name: string, comparison: Comparison): readonly Risk
   return [...risks, ...clientRisks.values()]
 }
 
-function traceName(name: string, client: ClientKind, { before, after }: Comparison): Traces {
+/** Returns what an unrestricted client gets for a name, as `compareName` sees it. */
+export function describeName(name: string, views: NameViews): OutcomeChange {
+  return describeChange(name, traceName(name, UNRESTRICTED_CLIENT, views), views)
+}
+
+function traceName(name: string, client: ClientKind, { before, after }: NameViews): Traces {
   return { before: before.trace(name, client), after: after.trace(name, client) }
 }
 
@@ -71,7 +77,7 @@ function listRestrictedClients(traces: Traces, all: readonly ClientKind[]): read
  * Cairn may ask the upstream servers about only a few names per change. So it does not ask about an
  * outside name to which the lookup leads both before and after, unless the alias itself is changed.
  */
-function describeChange(name: string, traces: Traces, comparison: Comparison): OutcomeChange {
+function describeChange(name: string, traces: Traces, comparison: NameViews): OutcomeChange {
   const { isForwarding } = comparison.after
   const isRepointed = aliasTargetIn(traces.before) !== aliasTargetIn(traces.after)
 

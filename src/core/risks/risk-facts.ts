@@ -8,15 +8,10 @@ import type { Instance } from '../registry/instance.ts'
 import { canonicalHostOf } from '../registry/instances.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { isInService } from '../routing/impact.ts'
+import { describeName, type NameViews } from './compare-name.ts'
 import type { ChangeKind, RiskFacts } from './exceptions.ts'
-import { describeOutcome, type NameOutcome } from './name-outcome.ts'
-import type { NameView } from './name-view.ts'
+import type { NameOutcome } from './name-outcome.ts'
 import type { Risk } from './risk.ts'
-
-export interface NameViews {
-  readonly before: NameView
-  readonly after: NameView
-}
 
 /**
  * These risks arise only if somebody else, such as an upstream server, answers for the name now.
@@ -30,7 +25,7 @@ const HIDING_KINDS: ReadonlySet<Risk['kind']> = new Set([
 /** The name of `risk` has a final dot. */
 export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews): RiskFacts {
   const { name } = risk
-  const before = outcomeOf(views.before, name)
+  const { before, after } = describeName(name, views)
   const services = views.before
     .trace(name)
     .flatMap((step) => (step.kind === 'service' ? step.service : []))
@@ -42,7 +37,7 @@ export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews):
   const hasOtherRecords = before.source === 'records' && before.aliasOf === undefined
   return {
     works: before.works || hasOtherRecords || HIDING_KINDS.has(risk.kind),
-    isAnsweredAfter: isAnswered(risk, views.after),
+    isAnsweredAfter: isAnswered(risk, after),
     losesOnlyInstance: services.some((it) => losesOnlyInstance(versionsOf(it), change)),
     losesPrimary: services.some((it) => losesPrimary(versionsOf(it))),
     isPtrOfRemovedAddress: isPtrOfRemovedAddress(name, before, views),
@@ -54,18 +49,12 @@ interface ServiceVersions {
   readonly after: RegistryService | undefined
 }
 
-function outcomeOf(view: NameView, name: string): NameOutcome {
-  const outside = { isForwarding: view.isForwarding, findTarget: () => undefined }
-  return describeOutcome(view.trace(name), outside)
-}
-
 /**
  * Returns true if a name that hides another answer leaves no client without an address. An alias
  * must lead somewhere. Records without an address do no harm where they hide none, or where the
  * name is no host's, such as `_acme-challenge` below a wildcard.
  */
-function isAnswered({ name, types = [] }: Risk, view: NameView): boolean {
-  const after = outcomeOf(view, name)
+function isAnswered({ name, types = [] }: Risk, after: NameOutcome): boolean {
   if (after.works || after.aliasOf !== undefined) return after.works
   const hidesAddress = isWildcard(name) || types.includes('A') || types.includes('AAAA')
   return !hidesAddress || name.startsWith('_')
@@ -96,10 +85,12 @@ function losesPrimary({ before, after }: ServiceVersions): boolean {
 }
 
 function isPtrOfRemovedAddress(name: string, before: NameOutcome, views: NameViews): boolean {
-  const hasAddress = (view: NameView, host: string): boolean =>
-    outcomeOf(view, host).sets.some(
+  const hasAddress = ({ sets }: NameOutcome): boolean =>
+    sets.some(
       ({ type, values }) => isAddressType(type) && values.some((it) => reverseNameOf(it) === name),
     )
   const hosts = findSet(before.sets, TYPE.PTR)?.values ?? []
-  return hosts.some((host) => hasAddress(views.before, host) && !hasAddress(views.after, host))
+  return hosts
+    .map((host) => describeName(host, views))
+    .some((host) => hasAddress(host.before) && !hasAddress(host.after))
 }

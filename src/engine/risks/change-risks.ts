@@ -284,8 +284,9 @@ export class ChangeRisks {
       const answer = answers.find((it) => it.kind === 'service')
       return answer === undefined ? name : { ref: answer.service.ref, label: answer.extraName }
     }
+    const findUpstream: Comparison['findUpstream'] = (name) => facts.find(name)
     return {
-      ...(await reportRisks(this.#deps, grant, query, { ...found, subjectOf })),
+      ...(await reportRisks(this.#deps, grant, query, { ...found, subjectOf, findUpstream })),
       uncheckedNames: facts.uncheckedCount,
       uncheckedZones: facts.unansweredZones.map(withoutDot),
     }

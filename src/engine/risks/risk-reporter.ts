@@ -7,8 +7,9 @@
  */
 import { formatCaller, type NameUse, type UsedName } from '../../core/dns/callers/name-use.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
+import type { NameViews } from '../../core/risks/compare-name.ts'
 import { findException, isDeletion, type GuardRequest } from '../../core/risks/exceptions.ts'
-import { findRiskFacts, type NameViews } from '../../core/risks/risk-facts.ts'
+import { findRiskFacts } from '../../core/risks/risk-facts.ts'
 import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'

@@ -226,10 +226,10 @@ function toPreview(
   caller: Grant<Action>,
   { ref, request }: DefinitionTarget,
 ): readonly [Grant<WriteService>, DefinitionRequest] {
-  // A dry run would show a mere writer, again and again, what the owner has applied.
-  if (request.isWriteOnly === true && request.isPrune === true)
-    throw new CairnError('permission_denied', 'a dry run that prunes requires read permission')
   const grant = caller.toWrite(ref)
+  // A dry run would show a mere writer, again and again, what the owner has applied.
+  if (grant !== undefined && request.isWriteOnly === true && request.isPrune === true)
+    throw new CairnError('permission_denied', 'a dry run that prunes requires read permission')
   if (grant !== undefined) return [grant, request]
   if (request.isWriteOnly === true) throw deniedError(ref, 'read', 'reader')
   const { address, account, permissionsAsWriter } = caller

@@ -25,19 +25,26 @@ export async function runInProcess(
   argv: readonly string[],
   options: RunOptions,
 ): Promise<CairnRunResult> {
-  const result = turn.then(() => runJob(argv, options))
+  const result = turn.then(async () => {
+    const previous = process.cwd()
+    process.chdir(options.folder)
+    using _ = { [Symbol.dispose]: () => process.chdir(previous) }
+    return await runJob(argv, options.env)
+  })
   turn = result.catch(() => undefined)
   return (await result) ?? runCairn(argv, options)
+}
+
+/** Like `runInProcess`, but without waiting for a turn. Paths in `argv` must be absolute. */
+export async function runBesideOthers(argv: readonly string[]): Promise<CairnRunResult> {
+  return (await runJob(argv, {})) ?? runCairn(argv)
 }
 
 /** Returns undefined if the command is no job, such as a usage error or a backup. */
 async function runJob(
   argv: readonly string[],
-  { folder, env: added }: RunOptions,
+  added: RunOptions['env'],
 ): Promise<CairnRunResult | undefined> {
-  const previous = process.cwd()
-  process.chdir(folder)
-  using _ = { [Symbol.dispose]: () => process.chdir(previous) }
   const env = { ...ownEnvironment(), ...added }
   const files = { baseDir: '', readFile: readIfPresent, listDirectory }
   const command = readCommand({ argv, env, host: readHostFacts(), build: BUILD, ...files })

@@ -2,11 +2,15 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 
+/** Decides what a server does with a health check. Checks are numbered from 0. */
+export type Behaviour = (check: number) => 'pass' | 'fail' | 'hang'
+
 export class Backends implements Disposable {
   readonly port: number
   /** The number of health checks that each host has received. */
   readonly checkCounts: Map<string, number> = new Map()
   readonly #servers = new Map<string, Server>()
+  readonly #behaviours = new Map<string, { readonly decide: Behaviour; checks: number }>()
 
   constructor(port: number) {
     this.port = port
@@ -15,11 +19,16 @@ export class Backends implements Disposable {
   /** Starts a server that answers clients on `/`, and passes the checks of `paths`. */
   async start(host: string, paths: readonly string[] = ['/ok']): Promise<void> {
     const server = createServer(({ url = '' }, response) => {
-      if (url !== '/') this.checkCounts.set(host, (this.checkCounts.get(host) ?? 0) + 1)
-      response.writeHead(url === '/' || paths.includes(url) ? 200 : 404).end()
+      const status = url === '/' ? 200 : this.#check(host, paths.includes(url))
+      if (status !== undefined) response.writeHead(status).end()
     })
     this.#servers.set(host, server)
     await once(server.listen(this.port, host), 'listening')
+  }
+
+  /** Changes how a server treats the checks of its paths from now on. */
+  behave(host: string, decide: Behaviour): void {
+    this.#behaviours.set(host, { decide, checks: 0 })
   }
 
   isRunning(host: string): boolean {
@@ -33,5 +42,14 @@ export class Backends implements Disposable {
 
   [Symbol.dispose](): void {
     for (const host of this.#servers.keys()) this.stop(host)
+  }
+
+  /** Returns the status with which a server responds to a check, or undefined if it hangs. */
+  #check(host: string, isKnownPath: boolean): number | undefined {
+    this.checkCounts.set(host, (this.checkCounts.get(host) ?? 0) + 1)
+    if (!isKnownPath) return 404
+    const behaviour = this.#behaviours.get(host)
+    const result = behaviour?.decide(behaviour.checks++) ?? 'pass'
+    return { pass: 200, fail: 503, hang: undefined }[result]
   }
 }

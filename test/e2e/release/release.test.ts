@@ -1,4 +1,4 @@
-/** The parts of a safe release that the judge does not see: messages, repeats and ways out. */
+/** The parts of a release that the judge does not see: messages, repeats and ways out. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -44,16 +44,16 @@ function at(host: string, options = ''): string {
 function write(name: string, instances: readonly string[], policy = CHECK): string {
   const text = `[service.${name}]\n${policy}\ninstances = [${instances.join(', ')}]\n`
   writeFileSync(join(server.folder, `${name}.toml`), text)
-  return `apply ${name}.toml --owner ${name} --safe --wait`
+  return `apply ${name}.toml --owner ${name} --wait`
 }
 
 function release(...file: Parameters<typeof write>): Promise<CairnRunResult> {
-  return cairn(`${write(...file)} --prune`)
+  return cairn(write(...file))
 }
 
-/** Like `release`, but ends after the first rounds of trials. */
+/** Like `release`, but ends after the first round of trials. */
 function releaseAtOnce(...file: Parameters<typeof write>): Promise<CairnRunResult> {
-  return cairn(`${write(...file)} --prune --timeout 0`)
+  return cairn(`${write(...file)} --timeout 0`)
 }
 
 async function start(...hosts: readonly string[]): Promise<void> {
@@ -73,21 +73,17 @@ test('a failed release explains itself, and each repeat checks again', async () 
   await release('repeat', [at(old)])
   const replacement = [at(first), at(second)]
   const failed = await releaseAtOnce('repeat', replacement)
-  expect(failed.code).toBe(1)
+  expect(failed.code).toBe(3)
   expect(failed.stderr).toContain(`${second}:${backends.port} fails its check: connection refused`)
   expect(failed.stderr).toContain('--accept repeat.nacos')
 
-  const { stdout } = await cairn('service show repeat')
-  expect(stdout).toMatch(/127\.3\.1\.3:\d+\s+staged/)
-  expect(stdout).toContain('a release that has not switched')
-  expect(stdout).not.toContain('disabled')
-  expect((await cairn('export repeat')).stdout).not.toContain('staged')
+  expect((await cairn('service show repeat')).stdout).not.toContain(first)
 
   await start(second)
   backends.stop(first)
   const repeated = await releaseAtOnce('repeat', replacement)
   expect(repeated).toMatchObject({
-    code: 1,
+    code: 3,
     stderr: expect.stringMatching(/127\.3\.1\.2:\d+ fails/),
   })
   await expectAnswer('repeat', old)
@@ -95,16 +91,14 @@ test('a failed release explains itself, and each repeat checks again', async () 
   await start(first)
   expect(await release('repeat', replacement)).toMatchObject({ code: 0 })
   await expectAnswer('repeat', first, second)
-  expect((await cairn('instance list repeat -o json')).stdout).not.toMatch(/staged/i)
 })
 
-test('the old files undo a failed release, and --accept forces it', async () => {
+test('a failed release leaves nothing to undo, and --accept forces it', async () => {
   const [old, dead] = ['127.3.2.1', '127.3.2.2']
   await start(old)
   await release('force', [at(old)])
-  expect(await releaseAtOnce('force', [at(dead)])).toMatchObject({ code: 1 })
-  expect(await release('force', [at(old)])).toMatchObject({ code: 0 })
-  expect((await cairn('instance list force')).stdout).not.toContain(dead)
+  expect(await releaseAtOnce('force', [at(dead)])).toMatchObject({ code: 3 })
+  expect(await release('force', [at(old)])).toMatchObject({ code: 0, stdout: 'no changes\n' })
 
   const forced = await cairn(
     `${write('force', [at(dead)])} --prune --timeout 0 --accept force.nacos`,
@@ -174,7 +168,8 @@ test('turning a check off revives no instance, and the ways back work', async ()
   await expectAnswer('off', hosts[0])
 
   const advice = /127\.3\.6\.2:\d+ .*stays unhealthy; to bring it back/
-  const preview = await cairn(`${write('off', instances, 'check = { type = "none" }')} --dry-run`)
+  write('off', instances, 'check = { type = "none" }')
+  const preview = await cairn('apply off.toml --owner off --dry-run')
   expect(preview.stderr).toMatch(advice)
   expect((await cairn('service set off check=none')).stderr).toMatch(advice)
   const { stdout } = await cairn('why off')
@@ -198,16 +193,17 @@ async function stopAndNotice(name: string, host: string): Promise<void> {
   })
 }
 
-test('a name that fails open keeps its instance until a new one works', async () => {
+test('with --safe, a name that fails open keeps its instance until a new one works', async () => {
   const [old, next] = ['127.3.7.1', '127.3.7.2']
   await start(old)
   await release('open', [at(old)], FAST_CHECK)
   await stopAndNotice('open', old)
-  expect(await releaseAtOnce('open', [at(next)], FAST_CHECK)).toMatchObject({ code: 1 })
+  const replace = `${write('open', [at(next)], FAST_CHECK)} --safe`
+  expect(await cairn(`${replace} --timeout 0`)).toMatchObject({ code: 3 })
   await expectAnswer('open', old)
 
   await start(next)
-  expect(await release('open', [at(next)], FAST_CHECK)).toMatchObject({ code: 0 })
+  expect(await cairn(replace)).toMatchObject({ code: 0 })
   await expectAnswer('open', next)
 })
 
@@ -247,7 +243,7 @@ test('the old colour serves until the switch, although it fails the new check', 
   using dns = new DnsClient(server.dns)
   const answers = new Set<string>()
   const check = FAST_CHECK.replace('/ok', '/ready').replace('rise = 1', 'rise = 5')
-  const flip = releaseAtOnce('moved', instances, routeTo('green', check))
+  const flip = release('moved', instances, routeTo('green', check))
   do answers.add((await dns.addresses('moved.nacos')).join())
   while ((await Promise.race([flip, sleep(20)])) === undefined)
   expect(await flip).toMatchObject({ code: 0 })
@@ -256,7 +252,7 @@ test('the old colour serves until the switch, although it fails the new check', 
   expect((await cairn('export moved')).stdout).toMatch(/rise = 5, fall = 1\b/)
 })
 
-test('a change that begins to move traffic during the wait stages its instances', async () => {
+test('a change that begins to move traffic during the wait tries its new instances', async () => {
   const [kept, pruned, added] = ['127.3.30.1', '127.3.30.2', '127.3.30.3']
   await backends.start(kept, ['/ok'])
   await release('late', [at(kept), at(pruned)], FAST_CHECK)
@@ -265,7 +261,6 @@ test('a change that begins to move traffic during the wait stages its instances'
   const late = cairn(`${write('late', [at(kept), at(added)], check)} --prune --timeout 10`)
   await sleep(500)
   await start(pruned, added)
-  // Only a registered instance is checked.
   await eventually(() => expect(backends.checkCounts.has(added)).toBe(true))
   backends.stop(kept)
   await start(kept)
@@ -305,18 +300,12 @@ function withRoute(version: number): string {
   return `check = { type = "none" }\nroute = "v=${version}"`
 }
 
-test('new routing for many instances takes the two runs that its refusal advises', async () => {
-  await release('fleet', listFleet(1), withRoute(1))
-  const refused = await release('fleet', listFleet(2), withRoute(2))
-  expect(refused.code).toBe(3)
-  expect(refused.stderr).toContain('first add the new instances under the old routing')
-
-  expect(await cairn(write('fleet', listFleet(2), withRoute(1)))).toMatchObject({ code: 0 })
-  await eventually(async () => {
-    expect((await cairn('instance list fleet')).stdout).not.toContain('pending')
-  })
-  const stderr = expect.stringContaining('without a fresh check')
-  expect(await release('fleet', listFleet(2), withRoute(2))).toMatchObject({ code: 0, stderr })
+test('new routing for many instances takes one run', async () => {
+  expect(await release('fleet', listFleet(1), withRoute(1))).toMatchObject({ code: 0 })
+  const { code, stderr } = await release('fleet', listFleet(2), withRoute(2))
+  expect(code, stderr).toBe(0)
+  const { stdout } = await cairn('instance list fleet')
+  expect(stdout.match(/127\.3\.\d+\./g)).toEqual(Array.from({ length: 60 }, () => '127.3.12.'))
 })
 
 test.runIf(IS_LONG)('all instances of a large service are tried', async () => {
@@ -336,7 +325,7 @@ test.runIf(IS_LONG)('a file of 1,000 unchanged services starts no check', async 
     return `[service.many${i}]\n${CHECK}\ninstances = [${at('127.3.22.1')}]\n`
   })
   writeFileSync(join(server.folder, 'many.toml'), tables.join(''))
-  const apply = 'apply many.toml --owner many --prune --safe --wait'
+  const apply = 'apply many.toml --owner many --wait'
   expect(await cairn(apply)).toMatchObject({ code: 0 })
   // Each instance gets three checks before the long interval begins.
   await eventually(() => expect(backends.checkCounts.get('127.3.22.1')).toBe(3_000))
@@ -352,7 +341,7 @@ test.runIf(IS_LONG)('a release that is killed while it waits can be repeated', a
   expect(String(await once(child.stderr ?? child, 'data'))).toContain('waiting')
   child.kill('SIGKILL')
   await once(child, 'exit')
-  expect(await releaseAtOnce('killed', [at('127.3.23.2')])).toMatchObject({ code: 1 })
+  expect(await releaseAtOnce('killed', [at('127.3.23.2')])).toMatchObject({ code: 3 })
   await start('127.3.23.2')
   expect(await release('killed', [at('127.3.23.2')])).toMatchObject({ code: 0 })
   await expectAnswer('killed', '127.3.23.2')
@@ -371,19 +360,20 @@ test.runIf(IS_LONG && HAS_REDIS)(
     expect(await release('db', list(first, second), policy)).toMatchObject({ code: 0 })
     await expectAnswer('ro', first.host, second.host)
 
-    const stderr = expect.stringContaining('because it routes by role')
-    expect(await release('db', list(first, third), policy)).toMatchObject({ code: 0, stderr })
+    const replace = (...replicas: readonly Redis[]): Promise<CairnRunResult> =>
+      cairn(`${write('db', list(...replicas), policy)} --prune`)
+    expect(await replace(first, third)).toMatchObject({ code: 0 })
     await expectAnswer('ro', first.host, third.host)
 
-    const refused = await release('db', list(second), policy)
-    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('use two runs') })
+    const refused = await replace(second)
+    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('ro.nacos') })
     expect(await cairn(write('db', list(second), policy))).toMatchObject({ code: 0 })
     await eventually(async () => {
       expect((await cairn('service show db')).stdout).toMatch(
         /127\.3\.24\.3:\d+\s+healthy\s+replica/,
       )
     })
-    expect(await release('db', list(second), policy)).toMatchObject({ code: 0 })
+    expect(await replace(second)).toMatchObject({ code: 0 })
     await expectAnswer('ro', second.host)
   },
 )

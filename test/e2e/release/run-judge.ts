@@ -3,58 +3,61 @@
  *
  *     src/launcher/node test/e2e/release/run-judge.ts --first 1 --count 200
  *
- * `--command FILE` judges the `cairn` command of another build, as client and as server.
- * `--cluster` starts three members. `--previous FILE` also does, but runs that build as the third.
+ * - `--match PATTERN` takes only releases whose description matches, such as `flip.*large`.
+ *   With several patterns, `--count` applies to each.
+ * - `--cluster` starts three members. `--previous FILE` also does, but runs the `cairn` command of
+ *   that build as the third.
+ * - `--command FILE` judges the `cairn` command of another build, as client and as server.
+ *   `--flags='--safe --wait --prune'` adds what that build needs to make a safe release.
  */
 import { parseArgs } from 'node:util'
-import { sendRequest } from '../../support/send-request.ts'
-import { eventually, TestServer } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
-import { drawRelease } from './draw-release.ts'
-import { judgeReleases, type Site } from './judge.ts'
+import { Site } from '../risks/site.ts'
+import { describeRelease, drawRelease, type Release } from './draw-release.ts'
+import { judgeReleases } from './judge.ts'
+
+/** Ends the search for a pattern that no release matches. */
+const SEEDS_MAX = 60_000
 
 const { values } = parseArgs({
   options: {
     first: { type: 'string', default: '1' },
     count: { type: 'string', default: '200' },
-    command: { type: 'string' },
+    match: { type: 'string', multiple: true, default: [''] },
     cluster: { type: 'boolean', default: false },
     previous: { type: 'string' },
+    command: { type: 'string' },
+    flags: { type: 'string' },
   },
 })
 const { command, previous } = values
-const flags = ['--health.checks=true']
 
-async function startSite(stack: AsyncDisposableStack): Promise<Site> {
-  if (!values.cluster && previous === undefined)
-    return { servers: [stack.use(await TestServer.start({ flags, command }))], command }
-  const { servers } = stack.use(await startCluster())
-  for (const { url } of servers) {
-    await eventually(async () => {
-      if (!(await sendRequest(`${url}/readyz`)).ok) throw new Error(`${url} is not ready`)
-    })
+function* drawMatches(pattern: RegExp): Generator<Release> {
+  for (let i = 0; i < SEEDS_MAX; i++) {
+    const release = drawRelease(Number(values.first) + i)
+    if (pattern.test(describeRelease(release))) yield release
   }
-  // A member of the previous release makes no promise to the commands that it gets.
-  return { servers, commanded: previous === undefined ? servers : servers.slice(0, 2), command }
 }
 
-async function startCluster(): Promise<Cluster> {
-  const cluster = await Cluster.start(['a', 'b'], { flags, command })
-  const third = { flags: [...cluster.flagsOf('c'), ...flags], command: previous ?? command }
-  cluster.servers.push(await TestServer.start(third))
-  return cluster
+const matches = values.match.flatMap((pattern) =>
+  drawMatches(new RegExp(pattern)).take(Number(values.count)).toArray(),
+)
+const releases = [...new Map(matches.map((release) => [release.seed, release])).values()]
+
+function onJudged(release: Release, faults: readonly string[]): void {
+  const verdict = `${Math.round(process.uptime())} s: ${faults.length === 0 ? 'ok' : 'FAULT'}`
+  const lines = [`${verdict} ${describeRelease(release)}`, ...faults.map((fault) => `  ${fault}`)]
+  process.stdout.write(`${lines.join('\n')}\n`)
 }
 
 {
-  await using stack = new AsyncDisposableStack()
-  // A member of 0.10.0 checks its services only on schedule, however long the interval is.
-  const excluded = previous === undefined ? undefined : 'long interval'
-  const releases = Array.from({ length: Number(values.count) }, (_, i) =>
-    drawRelease(Number(values.first) + i, excluded),
-  )
-  const faults = await judgeReleases(await startSite(stack), releases)
+  await using cluster = values.cluster || previous ? await Cluster.start([]) : undefined
+  await using site = await Site.start({ cluster, command, previous })
+  const faults = await judgeReleases(site, releases, { flags: values.flags?.split(' '), onJudged })
   const good = releases.filter(({ isGood }) => isGood).length
+  const groups = Map.groupBy(releases, ({ disturbance }) => disturbance)
+  const disturbances = Array.from(groups, ([name, { length }]) => `${name}: ${length}`).join(', ')
   const summary = `${good} good and ${releases.length - good} bad releases, ${faults.length} faults`
-  process.stdout.write(`${[...faults, summary].join('\n')}\n`)
+  process.stdout.write(`disturbances: ${disturbances}\n${summary}\n`)
   process.exitCode = faults.length === 0 ? 0 : 1
 }

@@ -1,6 +1,7 @@
 /** Judges names from real DNS responses alone. It shares no code with the server's risks. */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { isIP } from 'node:net'
 import { decode, encode, RECURSION_AVAILABLE, type Answer } from 'dns-packet'
 import { queryOverTcp, rcodeOf, type DnsClient } from '../../support/dns-client.ts'
 import { VERSIONS, WILDCARD_OCTET } from './changes.ts'
@@ -149,19 +150,24 @@ export async function observe(
 }
 
 /**
- * Returns true if a client gets the version `v2`, and no other instance of its own site, whose
- * addresses are `local`. A site without IPv6 may get its AAAA answers from another site.
+ * Returns true if a client's A lookups, or its AAAA lookups, get the version `v2` and no other
+ * instance of its own site, whose addresses are `local`. A site without an address of one family
+ * may get those answers from another site.
  */
 export async function getsOnlyCanary(
   dns: DnsClient,
   name: string,
   local: readonly string[],
 ): Promise<boolean> {
-  for (let lookup = 0; lookup < CANARY_LOOKUPS; lookup++) {
+  let families = [4, 6]
+  for (let lookup = 0; lookup < CANARY_LOOKUPS && families.length > 0; lookup++) {
     const addresses = (await listAddresses(dns, name)).filter((ip) => local.includes(ip))
-    if (addresses.length === 0 || addresses.some((ip) => VERSIONS[ip] !== 'v2')) return false
+    families = families.filter((family) => {
+      const answer = addresses.filter((ip) => isIP(ip) === family)
+      return answer.length > 0 && answer.every((ip) => VERSIONS[ip] === 'v2')
+    })
   }
-  return true
+  return families.length > 0
 }
 
 /** Returns the names that a secondary would get with an address, or undefined without the zone. */

@@ -6,12 +6,22 @@ import { formatAddress } from '../../../src/kernel/address.ts'
 type Form = Readonly<Record<string, unknown>>
 export type Request = readonly [route: string, form: Form]
 
+/**
+ * What the arguments of a change ask for, if the guard makes an exception for that. To maintain an
+ * instance is to drain, disable or delete it.
+ */
+export type Purpose = 'deletion' | 'maintain instance' | 'maintain host' | 'way out'
+
 export interface Change {
   readonly form: Form
-  /** The request that previews the change. By default, that is a dry run of the same route. */
-  readonly preview?: Request
-  /** The requests that the console sends first. */
-  readonly first?: readonly Request[]
+  readonly purpose?: Purpose | undefined
+  /** The purpose of the command, if it is not that of the route. */
+  readonly commandPurpose?: Purpose | undefined
+  /**
+   * The request that previews the change. By default, that is a dry run of the same route.
+   * A release has `none`, because only its response knows which instances have passed.
+   */
+  readonly preview?: Request | 'none'
   /** The equivalent command, which may read `file` under the name `input.toml` or `input`. */
   readonly argv?: readonly string[]
   readonly file?: string
@@ -117,11 +127,11 @@ function onService(
     const service = scene.services.get(name)
     if (service === undefined) return undefined
     const scope = { namespaceId: scene.id, serviceName: name }
-    const { form, impact, argv, first = [] } = build(service, scene)
+    const { form, impact, argv, ...purposes } = build(service, scene)
     return {
+      ...purposes,
       form: { ...scope, ...form },
       preview: ['POST /service/impact', { ...scope, ...impact }],
-      first: first.map(([route, fields]) => [route, { ...scope, ...fields }]),
       ...(argv && { argv: [...argv.toSpliced(2, 0, name), '-n', scene.id] }),
     }
   }
@@ -131,15 +141,16 @@ function onInstance(
   build: (
     scene: Scene,
     instance: Pick<InstanceJson, 'ip' | 'port' | 'cluster' | 'weight'>,
-  ) => { edit: Form; form?: Form; words?: readonly string[] },
+  ) => { edit: Form; form?: Form; words?: readonly string[]; purpose?: Purpose },
 ): (scene: Scene) => Change | undefined {
   return onService(
     ({ instances }, scene) => {
       const instance = instances.length === 0 ? { ...DEAD, weight: 1 } : scene.pick(instances)
       const { ip, port, cluster } = instance
-      const { edit, form, words } = build(scene, instance)
+      const { edit, form, words, purpose = 'maintain instance' } = build(scene, instance)
       const target = [formatAddress(ip, port), `--cluster=${cluster}`]
       return {
+        purpose,
         form: { ip, port, clusterName: cluster, ephemeral: false, ...form },
         impact: { instances: [{ ip, port, cluster, ...edit }] },
         ...(words && { argv: ['instance', ...words.toSpliced(1, 0, ...target)] }),
@@ -182,40 +193,45 @@ function toToml(value: unknown): string {
 }
 
 function define(scene: Scene, name: string, definition?: Form): Change {
-  const options = { owner: scene.id, prune: true, force: true }
+  const options = { owner: scene.id, prune: true, force: true, timeout: 0 }
   const service = {
     namespaceId: scene.id,
     serviceName: name,
     definition: definition && JSON.stringify(definition),
   }
-  return {
-    form: { ...service, ...options },
-    preview: ['POST /definitions/impact', { definitions: [service], ...options }],
-  }
+  return { form: { ...service, ...options }, preview: 'none' }
 }
 
 function onHost(verb: string): (scene: Scene) => Change {
   return ({ pick }) => {
     const ip = pick(HOSTS)
     const preview = ['POST /host/impact', { ip, undrain: verb === 'undrain' }] as const
-    return { form: { ip }, preview, argv: ['host', verb, ip] }
+    const purpose = verb === 'undrain' ? 'way out' : 'maintain host'
+    return { form: { ip }, purpose, preview, argv: ['host', verb, ip] }
   }
 }
 
 export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefined>> = {
-  'PUT /service/definition'(scene) {
+  'PUT /definitions'(scene) {
     const { id, pick } = scene
     const holder = pick(['api', 'web', 'none'])
-    const tables = SERVICES.filter(() => pick([true, true, true, false])).map((name) => {
-      const definition = pickDefinition(scene, name, name === holder)
-      return `${name} = ${toToml(definition)}\n`
+    const listed = SERVICES.filter(() => pick([true, true, true, false]))
+    const definitions = new Map(listed.map((it) => [it, pickDefinition(scene, it, it === holder)]))
+    const tables = Array.from(definitions, ([name, it]) => `${name} = ${toToml(it)}\n`)
+    const services = Array.from(new Set([...listed, ...scene.services.keys()]), (name) => {
+      return { namespaceId: id, serviceName: name, definition: definitions.get(name), prune: true }
     })
-    const name = pick(SERVICES)
     return {
-      ...define(scene, name, pickDefinition(scene, name, name === holder)),
+      form: { services, owner: id, force: true, timeout: 0 },
+      preview: 'none',
       argv: ['apply', 'input.toml', '--owner', id, '--prune', '--force'],
       file: `namespace = "${id}"\n[service]\n${tables.join('')}`,
     }
+  },
+  'PUT /service/definition'(scene) {
+    const name = scene.pick(SERVICES)
+    const hasExtra = ['api', 'web'].includes(name) && scene.pick([true, false, false])
+    return define(scene, name, pickDefinition(scene, name, hasExtra))
   },
   'DELETE /service/definition': (scene) => define(scene, scene.pick(SERVICES)),
   'POST /record': putRecord('add'),
@@ -227,7 +243,8 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
       ...['sub', 'quiet', '*'].map((it) => `${it}.${id}.example`),
     ])
     const type = pick(['', '', 'A', 'AAAA'])
-    return { form: { name, type }, argv: ['record', 'delete', name, ...(type ? [type] : [])] }
+    const argv = ['record', 'delete', name, ...(type ? [type] : [])]
+    return { form: { name, type }, purpose: 'deletion', argv }
   },
   'PUT /records/address'(scene) {
     const [address, to] = [pickAddress(scene), pickAddress(scene)]
@@ -235,7 +252,7 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
   },
   'DELETE /records/address'(scene) {
     const address = pickAddress(scene)
-    return { form: { address }, argv: ['record', 'delete', address] }
+    return { form: { address }, purpose: 'deletion', argv: ['record', 'delete', address] }
   },
   'POST /records/import'(scene) {
     const { id, pick } = scene
@@ -281,12 +298,21 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     return {
       form: { from, to },
       impact: { metadata: to },
+    }
+  }),
+  'PUT /service/policy': onService(({ metadata }, { pick }) => {
+    const [key, values] = pick(Object.entries(POLICIES))
+    const value = pick(values)
+    return {
+      form: { metadata: { [`dns.${key}`]: value } },
+      impact: { metadata: { ...metadata, [`dns.${key}`]: value || undefined } },
       argv: ['service', 'set', `${key}=${value}`],
     }
   }),
   'PUT /service/canary': onService((_, { pick }) => {
     const form = { decision: pick(['promote', 'rollback', 'finish']) }
-    return { form, impact: form, argv: ['canary', form.decision] }
+    const purpose = form.decision === 'rollback' ? 'way out' : undefined
+    return { form, purpose, impact: form, argv: ['canary', form.decision] }
   }),
   'PUT /service/threshold': onService((_, { pick }) => {
     const value = pick([0, 0.5])
@@ -308,12 +334,8 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
       argv: ['service', 'set', 'check=', '--cluster=spare'],
     }
   }),
-  'DELETE /nacos/v3/admin/ns/service': onService(({ instances }) => {
-    const first = instances.map(({ ip, port, cluster }): Request => {
-      const form = { ip, port, clusterName: cluster, ephemeral: false }
-      return ['DELETE /nacos/v3/admin/ns/instance', form]
-    })
-    return { form: {}, first, impact: { remove: true }, argv: ['service', 'delete'] }
+  'DELETE /service': onService(() => {
+    return { form: {}, purpose: 'deletion', impact: { remove: true }, argv: ['service', 'delete'] }
   }, SERVICES),
   'PUT /instance': onService((_, { pick }) => {
     const ip = pick(HOSTS.slice(0, -1))
@@ -327,7 +349,9 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
       formatAddress(ip, 0),
       ...flags,
     ]
-    return { form, impact: { instances: [{ ...form, register: true }] }, argv }
+    const impact = { instances: [{ ...form, register: true }] }
+    const commandPurpose = argv[0] === 'register' ? 'way out' : undefined
+    return { form, purpose: 'maintain instance', commandPurpose, impact, argv }
   }),
   'PUT /service/weights': onInstance(({ pick }, { ip, port, cluster, weight: from }) => {
     const to = pick([0, 1])
@@ -337,10 +361,6 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
       words: ['set', `--weight=${to}`],
     }
   }),
-  'PUT /nacos/v3/admin/ns/instance/partial': onInstance(({ pick }) => {
-    const edit = { enabled: pick([true, false]) }
-    return { edit, form: edit }
-  }),
   'POST /instance/override': onInstance(({ pick }) => {
     const edit = { enabled: pick([true, false]) }
     return { edit, form: edit, words: ['set', `--enabled=${edit.enabled}`] }
@@ -349,13 +369,20 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     edit: { reset: true },
     words: ['set', '--reset'],
   })),
-  'DELETE /nacos/v3/admin/ns/instance': onInstance(() => ({
+  'DELETE /instance': onInstance(() => ({
     edit: { enabled: false },
     words: ['delete'],
   })),
   'POST /instance/drain': onInstance(() => ({ edit: { enabled: false }, words: ['drain'] })),
-  'DELETE /instance/drain': onInstance(() => ({ edit: { undrain: true }, words: ['undrain'] })),
-  'DELETE /host/drain': onInstance(() => ({ edit: { undrain: true, owner: HOST_MARK } })),
+  'DELETE /instance/drain': onInstance(() => ({
+    edit: { undrain: true },
+    words: ['undrain'],
+    purpose: 'way out',
+  })),
+  'DELETE /host/drain': onInstance(() => ({
+    edit: { undrain: true, owner: HOST_MARK },
+    purpose: 'way out',
+  })),
   'POST /hosts/drain': onHost('drain'),
   'DELETE /hosts/drain': onHost('undrain'),
 }

@@ -7,7 +7,7 @@ import { CHANGES } from './changes.ts'
 import { Judge, startObservingServer } from './judge.ts'
 
 const COUNT = Number(process.env['TESTS_JUDGE_CHANGES'] ?? runCount(240, 40))
-/** The `cairn` command of another build to judge. */
+/** The `cairn` command of the previous release, to judge it instead of this build. */
 const COMMAND = process.env['TESTS_JUDGE_COMMAND']
 const KINDS = [
   'no_healthy_instance',
@@ -42,12 +42,11 @@ const WITHOUT_RISKS = [
 test('the judge covers every route that changes names', () => {
   const routes = readFileSync('src/api/routes.ts', 'utf8').match(/(?<=')[A-Z]+ \/[^']+/g) ?? []
   const changing = routes.filter((route) => !WITHOUT_RISKS.some((it) => it.test(route)))
-  const covered = Object.keys(CHANGES).filter((route) => !route.includes('/nacos/'))
-  expect(new Set(changing)).toEqual(new Set(covered))
+  expect(new Set(changing)).toEqual(new Set(Object.keys(CHANGES)))
 })
 
 test(
-  'exactly the names that get worse are announced',
+  'exactly the names that get worse are announced, and refuse a change unless it is excused',
   { timeout: 60_000 + COUNT * 2_000 },
   async () => {
     using upstream = await startUpstream()
@@ -58,8 +57,10 @@ test(
       process.stderr.write(`${JSON.stringify([...judge.counts])}\n`)
     expect(judge.faults).toEqual([])
     const expected =
-      COUNT < 1_000 ? [] : [...KINDS, ...Object.keys(CHANGES), ...COMMANDS, 'unasked name']
+      COUNT < 1_000
+        ? []
+        : [...KINDS, ...Object.keys(CHANGES), ...COMMANDS, 'unasked name', 'excused harm']
     expect(expected.filter((key) => !judge.counts.has(key))).toEqual([])
-    expect(KINDS.some((kind) => judge.counts.has(kind))).toBe(true)
+    expect(judge.counts.has('refused harm')).toBe(true)
   },
 )

@@ -1,21 +1,25 @@
 /**
  * Makes seeded random changes on a real server, and resolves the names before and after each.
  * It asks for A and AAAA from each site and each view, transfers the zone as a secondary does, and
- * lets a Nacos client subscribe in every second round. Every name that gets worse must be
- * announced, and every announced name must get worse.
+ * lets a Nacos client subscribe in every second round. It checks both directions of two rules:
+ *
+ * - Every name that gets worse must be announced, and every announced name must get worse.
+ * - A change without any safety flag must be refused exactly if it does a harm that `refusals.ts`
+ *   does not excuse. The refusal must change nothing. The judge then accepts the risks, and so
+ *   learns what the change does.
+ *
+ * `races.ts` judges commands that run at the same time, or are killed.
  */
 import { createSocket } from 'node:dgram'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspect, isDeepStrictEqual } from 'node:util'
-import type { RiskReport } from '../../../src/api/risks.ts'
 import type { ServiceResponse } from '../../../src/api/services.ts'
+import { LOOKUP_WORDS, QUEUE_WORDS } from '../../../src/core/dns/callers/caller-table.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { DnsClient } from '../../support/dns-client.ts'
-import { runInProcess } from '../../support/in-process.ts'
 import { seedObservation } from '../../support/caller-table.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
+import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 import {
   CLIENT_FLAGS,
   CLIENTS,
@@ -38,27 +42,32 @@ import {
   SERVICES,
   VERSIONS,
   type Change,
-  type Request,
-  type Scene,
 } from './changes.ts'
-import { LOOKUP_WORDS, QUEUE_WORDS } from '../../../src/core/dns/callers/caller-table.ts'
+import { Operator, type Announcement, type Consent, type Reply } from './operator.ts'
+import { hasReasonToWait, isExcused, type Observation } from './refusals.ts'
 
 const ROUND = 40
-const BUILDERS = ['PUT /service/definition', 'POST /records/import', 'PUT /record']
+const BUILDERS = ['PUT /definitions', 'POST /records/import', 'PUT /record']
 const ROUTES = [...Object.keys(CHANGES), ...BUILDERS, ...BUILDERS, ...BUILDERS, 'DELETE /record']
-const JSON_ROUTES = new Set(['PUT /service/metadata', 'PUT /service/weights'])
+/** The risks that an instance can cause by becoming healthy. */
+const LATER_KINDS = new Set(['address_lost', 'site_unserved', 'empty_share', 'zero_share_lifted'])
+/** A release first names its risks, and then the instances for which it would wait. */
+const REFUSALS_MAX = 3
 
-interface Site extends Pick<Scene, 'services'> {
-  readonly names: ReadonlyMap<string, Observed>
+interface Site extends Observation {
   /** By a service's name, the site whose own canary gets all of the site's lookups. */
   readonly sitesOnCanary: ReadonlyMap<string, string>
   /** The names that have an address in a transfer of the round's zone, if that zone exists. */
   readonly transferred: ReadonlySet<string> | undefined
 }
 
-interface Announcement extends Partial<RiskReport> {
-  /** All that the person gets to read. */
-  readonly text: string
+/** A drawn change, and the way in which it is made. */
+interface Attempt {
+  readonly id: string
+  readonly route: string
+  readonly change: Change
+  readonly isCommand: boolean
+  readonly description: string
 }
 
 /** Starts a server that has observed lookups for two days. `command` is that of another build. */
@@ -74,6 +83,7 @@ export class Judge implements Disposable {
   /** How often each route and command has succeeded, and each kind of risk has occurred. */
   readonly counts: Map<string, number> = new Map()
   readonly #server: TestServer
+  readonly #operator: Operator
   readonly #clients: Readonly<Record<ClientName, DnsClient>>
   /** Receives the pushes for the subscriber, and ignores them. */
   readonly #pushes = createSocket('udp4').bind(0, '127.0.0.1')
@@ -84,6 +94,7 @@ export class Judge implements Disposable {
   /** With `command`, that build runs the commands, and any mention of a name announces it. */
   constructor(server: TestServer, seed: number, command?: string) {
     this.#server = server
+    this.#operator = new Operator(server, command)
     const from = (source: string): DnsClient => new DnsClient(server.dns, '127.0.0.1', source)
     const { inside, outside, east, west } = CLIENTS
     this.#clients = {
@@ -98,23 +109,25 @@ export class Judge implements Disposable {
 
   /** Makes `count` changes that the server accepts. Each round has new names. */
   async run(count: number): Promise<void> {
-    for (const service of [SECRET, ANCHOR]) await this.#send(['PUT /instance', service])
+    for (const service of [SECRET, ANCHOR]) await this.#operator.send(['PUT /instance', service])
     for (let made = 0; made < count;) {
       const id = `r${made / ROUND}`
+      await this.#operator.send([
+        'POST /nacos/v3/admin/core/namespace',
+        { namespaceId: id, namespaceName: id },
+      ])
       let site = await this.#observe(id)
       for (const end = Math.min(count, made + ROUND); made < end;) {
-        const route = site.services.size === 0 ? 'PUT /service/definition' : this.#pick(ROUTES)
+        const route = site.services.size === 0 ? 'PUT /definitions' : this.#pick(ROUTES)
         const change = CHANGES[route]?.({ id, services: site.services, pick: this.#pick })
         if (change === undefined) continue
         const isCommand = change.argv !== undefined && this.#pick([true, false])
-        const said = await (isCommand
-          ? this.#runCommand(change, id, site)
-          : this.#submit(route, change))
-        const before = site
-        site = await this.#observe(id)
         const way = isCommand ? [change.argv?.join(' '), change.file] : [route, change.form]
-        this.#compare(id, [before, site], said ?? { text: '' }, `${made} ${JSON.stringify(way)}`)
-        if (said === undefined) continue
+        const description = `${made} ${JSON.stringify(way)}`
+        const before = site
+        const result = await this.#judgeChange({ id, route, change, isCommand, description }, site)
+        site = result.after
+        if (!result.isMade) continue
         this.#count(isCommand ? `cairn ${change.argv?.[0]}` : route)
         if (before.services.has('quiet') && !site.services.has('quiet')) this.#count('unasked name')
         made++
@@ -122,7 +135,10 @@ export class Judge implements Disposable {
       for (const [name, { instances }] of site.services) {
         for (const { ip, port, cluster: clusterName } of instances) {
           const form = { namespaceId: id, serviceName: name, ip, port, clusterName }
-          await this.#send(['DELETE /nacos/v3/admin/ns/instance', { ...form, ephemeral: false }])
+          await this.#operator.send([
+            'DELETE /nacos/v3/admin/ns/instance',
+            { ...form, ephemeral: false },
+          ])
         }
       }
     }
@@ -140,69 +156,62 @@ export class Judge implements Disposable {
     this.counts.set(key, (this.counts.get(key) ?? 0) + 1)
   }
 
-  async #send([route, form]: Request): Promise<string | undefined> {
-    const [method = '', path = ''] = route.split(' ')
-    const url = this.#server.url + (path.startsWith('/nacos') ? path : `/cairn/v1${path}`)
-    const query = new URLSearchParams()
-    for (const [key, value] of Object.entries(form)) {
-      if (value !== undefined)
-        query.set(key, typeof value === 'string' ? value : JSON.stringify(value))
+  async #judgeChange(attempt: Attempt, before: Site): Promise<{ after: Site; isMade: boolean }> {
+    const { id, change, isCommand, description } = attempt
+    const fail = (problem: string): void => void this.faults.push(`${problem} in ${description}`)
+    const isStrict = this.#command === undefined && this.#pick([true, false, false, false])
+    const strict = isStrict ? await this.#make(attempt, { isStrict }) : undefined
+    const plain = strict?.outcome === 'made' ? strict : await this.#make(attempt, {})
+    if (plain.outcome === 'refused') {
+      const changed = describeChange(before, await this.#observe(id))
+      if (changed !== undefined) fail(`a refusal changed ${changed}`)
     }
-    const json = { headers: { 'content-type': 'application/json' }, body: JSON.stringify(form) }
-    const response = await (JSON_ROUTES.has(route)
-      ? sendRequest(url, { method, ...json })
-      : sendRequest(`${url}?${query.toString()}`, { method }))
-    const text = await response.text()
-    if (response.status === 500) this.faults.push(`${route} failed: ${text}`)
-    return response.ok ? text : undefined
+    const last = plain.outcome === 'refused' ? await this.#insist(attempt, plain.advised) : plain
+    const after = await this.#observe(id)
+    if (last.outcome === 'refused') fail(`accepting did not help: ${last.text}`)
+    const said = last.outcome === 'made' ? last.said : { text: '' }
+    const harms = this.#compare(id, [before, after], said, description)
+    if (last.outcome !== 'made') return { after, isMade: false }
+
+    const purpose = (isCommand ? change.commandPurpose : undefined) ?? change.purpose
+    const refusing = harms.filter((harm) => {
+      const [kind = '', name = ''] = harm.split(' ')
+      return !isExcused({ kind, name }, purpose, [before, after])
+    })
+    const mayWait = change.preview === 'none' && after.services.values().some(hasReasonToWait)
+    if (plain.outcome === 'made' && refusing.length > 0) fail(`let through ${refusing.join()}`)
+    if (plain.outcome === 'refused' && refusing.length === 0 && !mayWait)
+      fail(`refused in vain, with the harms [${harms.join()}]: ${plain.text}`)
+    if (strict?.outcome === 'made' && harms.length > 0) fail(`--safe let through ${harms.join()}`)
+    if (strict?.outcome === 'refused' && harms.length === 0 && !mayWait)
+      fail(`--safe refused in vain: ${strict.text}`)
+    if (harms.length > 0) this.#count(refusing.length > 0 ? 'refused harm' : 'excused harm')
+    return { after, isMade: true }
   }
 
-  /** Previews and saves as the console does. Returns undefined if the change is rejected. */
-  async #submit(
-    route: string,
-    { form, preview, first = [] }: Change,
-  ): Promise<Announcement | undefined> {
-    const text = await this.#send(preview ?? [route, { ...form, dryRun: true, risks: true }])
-    for (const request of first) await this.#send(request)
-    if ((await this.#send([route, form])) === undefined) return undefined
-    const { changes: _, ...report } = JSON.parse(text ?? '{}') as RiskReport & { changes?: unknown }
-    return { ...report, text: JSON.stringify(report) }
+  #make({ route, change, isCommand }: Attempt, consent: Consent): Promise<Reply> {
+    if (isCommand) return this.#operator.runCommand(change, consent)
+    return this.#operator.submit(route, change, consent)
   }
 
-  async #runCommand(
-    { argv = [], file = '' }: Change,
-    id: string,
-    site: Site,
-  ): Promise<Announcement | undefined> {
-    const { folder, url } = this.#server
-    for (const name of ['input', 'input.toml']) writeFileSync(join(folder, name), file)
-    const words = [...argv, '--server', url, '-o', 'json']
-    const command = this.#command
-    const isSafe = this.#pick([true, false]) && command === undefined
-    let result = await (command === undefined
-      ? runInProcess(isSafe ? [...words, '--safe'] : words, { folder })
-      : runCairn(words, { folder, command }))
-    const isRefused = result.code === 3
-    if (isRefused) {
-      for (const [name, now] of (await this.#observe(id)).names) {
-        const states = [site.names.get(name), now]
-        if (!isDeepStrictEqual(states[0], now))
-          this.faults.push(`${argv.join(' ')} --safe changed ${name} ${formatStates(states)}`)
-      }
-      result = await runInProcess(words, { folder })
+  /** Repeats a refused change, and accepts either every risk or the names that refusals advise. */
+  async #insist(attempt: Attempt, advised: readonly string[]): Promise<Reply> {
+    if (this.#pick([true, false, false])) return await this.#make(attempt, { accepted: 'all' })
+    const accepted = [...advised]
+    for (let refusals = 1; ; refusals++) {
+      const reply = await this.#make(attempt, { accepted })
+      if (reply.outcome !== 'refused' || refusals === REFUSALS_MAX) return reply
+      accepted.push(...reply.advised)
     }
-    if (result.code === 2) throw new Error(result.stderr)
-    if (result.code !== 0) return undefined
-    const [{ risks = [] } = {}] = [JSON.parse(result.stdout) as Partial<RiskReport>].flat()
-    if (isSafe && isRefused !== risks.length > 0)
-      this.faults.push(`${argv.join(' ')} --safe disagrees with its risks`)
-    return { risks, text: result.stderr }
   }
 
   async #observe(id: string): Promise<Site> {
     const services = new Map<string, ServiceResponse>()
     const settle = async (name: string): Promise<void> => {
-      const text = await this.#send(['GET /service', { namespaceId: id, serviceName: name }])
+      const text = await this.#operator.send([
+        'GET /service',
+        { namespaceId: id, serviceName: name },
+      ])
       if (text === undefined) return
       const service = JSON.parse(text) as ServiceResponse
       const isChanging = service.instances.some(({ port, state, drain }) => {
@@ -275,12 +284,13 @@ export class Judge implements Disposable {
       await Promise.all(Array.from({ length: 32 }, () => this.#clients.inside.query(name, 'CNAME')))
   }
 
+  /** Notes a fault for each wrong announcement, and returns the harms as `KIND NAME`. */
   #compare(
     id: string,
     [before, after]: readonly [Site, Site],
     said: Announcement,
     change: string,
-  ): void {
+  ): readonly string[] {
     const apex = `${id}.example`
     const [hadZone, hasZone] = [before, after].map((it) => it.names.get(apex)?.state !== 'public')
     const isNewZone = hasZone === true && hadZone === false
@@ -299,7 +309,12 @@ export class Judge implements Disposable {
     for (const [name, site] of after.sitesOnCanary)
       if (before.names.get(name)?.state === 'ok' && before.sitesOnCanary.get(name) !== site)
         harms.add(`site_on_canary ${name}`)
-    if (hasLostStaticAddress(aliasName(id), before, after))
+    // If the zone goes too, a transfer cannot show whether the static address has stayed.
+    const isUnservedWithZone =
+      before.transferred?.has(aliasName(id)) === true &&
+      after.transferred === undefined &&
+      said.risks?.some(({ kind }) => kind === 'secondaries_unserved') === true
+    if (isUnservedWithZone || hasLostStaticAddress(aliasName(id), before, after))
       harms.add(`secondaries_unserved ${aliasName(id)}`)
     for (const [name, is] of after.names) {
       const was = before.names.get(name) ?? is
@@ -344,10 +359,28 @@ export class Judge implements Disposable {
       instances.some(({ cluster }) => cluster === 'dead'),
     )
     const isUnverifiable = (harm: string): boolean =>
-      harm.startsWith('address_lost') && hasPending && /apply|definition/.test(change)
+      LATER_KINDS.has(harm.split(' ')[0] ?? '') && hasPending && /apply|definition/.test(change)
     for (const harm of announced.keys())
       if (!harms.has(harm) && !isUnverifiable(harm)) fail('false', harm)
+    return [...harms]
   }
+}
+
+/** Returns the first name or service that differs, with both its states. */
+function describeChange(before: Site, after: Site): string | undefined {
+  for (const [name, now] of after.names) {
+    const states = [before.names.get(name), now]
+    if (!isDeepStrictEqual(states[0], now)) return `${name} ${formatStates(states)}`
+  }
+  for (const name of SERVICES) {
+    const states = [before, after].map(({ services }) => {
+      const { metadata, instances = [] } = services.get(name) ?? {}
+      const rows = instances.map(({ ip, port, weight, state }) => [ip, port, weight, state].join())
+      return JSON.stringify([metadata, rows.toSorted()])
+    })
+    if (states[0] !== states[1]) return `${name} ${states.join(' ')}`
+  }
+  return undefined
 }
 
 function formatStates(states: readonly (Observed | undefined)[]): string {

@@ -15,7 +15,7 @@ test.skipIf(!hasEtcd)(
       await eventually(async () => expect((await sendRequest(`${url}/readyz`)).ok).toBe(true))
     await using shop = await Shop.start(cluster.servers)
     await shop.replace(seedCount(20, 3))
-    expect(await shop.apply([99], '', '--timeout=1')).toMatchObject({ code: 1 })
+    expect(await shop.apply([99], '', '--timeout=1')).toMatchObject({ code: 3 })
     await shop.waitForRequests()
     expect(shop.failures).toEqual([])
   },

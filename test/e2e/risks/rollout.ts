@@ -10,14 +10,7 @@ import { freeHttpPort } from '../../support/free-port.ts'
 import { runInProcess } from '../../support/in-process.ts'
 import { eventually, type CairnRunResult, type TestServer } from '../../support/server.ts'
 
-export const APPLY: readonly string[] = [
-  'apply',
-  'shop.toml',
-  '--owner=shop',
-  '--prune',
-  '--wait',
-  '--safe',
-]
+export const APPLY: readonly string[] = ['apply', 'shop.toml', '--owner=shop', '--wait']
 
 export class Shop implements AsyncDisposable {
   readonly failures: string[] = []

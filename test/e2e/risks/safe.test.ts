@@ -46,15 +46,14 @@ async function lookUp(name: string, countedFor = name): Promise<void> {
   })
 }
 
-test('apply --safe --wait makes before it breaks', { timeout: 300_000 }, async () => {
+test('apply makes before it breaks', { timeout: 300_000 }, async () => {
   await using shop = await Shop.start([server])
   const last = seedCount(20, 1)
   await shop.replace(last)
 
-  expect(await shop.apply([30], '', '--dry-run')).toMatchObject({ code: 1, stderr: '' })
+  expect(await shop.apply([30], '', '--safe', '--dry-run')).toMatchObject({ code: 1, stderr: '' })
   const dead = await shop.apply([30], '', '--timeout=0')
-  expect(dead).toMatchObject({ code: 1, stdout: expect.stringContaining('+ 127.1.30.1') })
-  expect(dead.stdout).not.toContain('no longer listed')
+  expect(dead).toMatchObject({ code: 3, stdout: '', stderr: expect.stringContaining('127.1.30.1') })
   await shop.waitForRequests()
   expect(hostsOf(last)).toContain(shop.served.at(-1))
 
@@ -93,13 +92,10 @@ function formatFleet(size: number, version: number): string {
   return `[service.fleet${size}]\n${policy}\ninstances = [${instances.join()}]\n`
 }
 
-test.each([
-  [40, 0],
-  [60, 3],
-])('a rollout that relabels and reroutes %i instances exits with %i', async (size, code) => {
+test.each([40, 60])('a rollout can relabel and reroute %i instances', async (size) => {
   const apply = `apply input.toml --owner fleet${size} --prune --wait`
   expect(await cairn(apply, formatFleet(size, 1))).toMatchObject({ code: 0 })
-  expect(await cairn(`${apply} --safe`, formatFleet(size, 2))).toMatchObject({ code })
+  expect(await cairn(`${apply} --safe`, formatFleet(size, 2))).toMatchObject({ code: 0 })
 })
 
 test('names that two services swap in a rollout resolve throughout', async () => {
@@ -211,9 +207,9 @@ test('--accept retires one name, and a second mistake is still refused', async (
   expect(mistake.stderr).toMatch(
     /deletes vital.nacos, .* long enough.* add --accept vital.nacos\n$/,
   )
-  expect(await cairn(`${apply} --accept old.nacos`, tables[1])).toMatchObject({ code: 2 })
   const accepted = await cairn(`${apply} --safe --accept OLD.nacos. --accept x.nacos`, tables[1])
   expect(accepted).toMatchObject({ code: 0, stderr: expect.stringContaining('old.nacos') })
+  expect(accepted.stderr).toContain('x.nacos')
   expect(await cairn('service show old')).toMatchObject({ code: 4 })
   expect(await cairn('service delete vital --safe --accept vital.nacos')).toMatchObject({ code: 0 })
 })
@@ -225,7 +221,7 @@ test('a dry run of a deletion shows the risks and where an alias leads', async (
   await cairn('record add alias.kept.example ALIAS kept.nacos')
   await cairn('record add *.wild.kept.example CNAME kept.nacos')
   for (const alias of ['cname', 'alias', 'any.wild']) {
-    expect(await cairn(`service delete ${alias}.kept.example --dry-run`)).toEqual({
+    expect(await cairn(`service delete ${alias}.kept.example --dry-run --accept-all`)).toEqual({
       code: 0,
       stdout: 'would delete the instance 127.0.0.10:1\nwould delete the service kept\n',
       stderr: expect.stringContaining(
@@ -247,7 +243,7 @@ test('a dry run of a deletion shows the risks and where an alias leads', async (
 test('a name with one dead host name can still lose its working one', async () => {
   await cairn('instance add east 127.0.0.8:0')
   await cairn('instance add front east.nacos:0')
-  await cairn('instance add front west.nacos:0')
+  await cairn('instance add front west.nacos:0 --accept front.nacos')
   expect(await cairn('instance delete front east.nacos:0 --safe')).toMatchObject({ code: 3 })
   expect(await cairn('service delete front --safe')).toMatchObject({ code: 3 })
   expect(await cairn('instance delete front west.nacos:0 --safe')).toMatchObject({ code: 0 })
@@ -259,6 +255,20 @@ test('a record that takes a name from a wildcard is a risk', async () => {
   const { code, stderr } = await cairn('record add _acme.app.wild.corp.example TXT x --safe')
   expect(code).toBe(3)
   expect(stderr).toContain(' app.wild.corp.example would no longer get the A records of *.wild')
+})
+
+test('an alias overrides an outside name only if its target exists', async () => {
+  const override = 'record add www.shop.example CNAME'
+  expect(await cairn(`${override} typo.elsewhere.example`)).toMatchObject({ code: 3 })
+  expect(await cairn(`${override} www.elsewhere.example`)).toMatchObject({ code: 0 })
+})
+
+test('an alias whose outside target is missing has nothing to lose', async () => {
+  const repoint = 'record set lost.shop.example CNAME'
+  for (const target of ['typo.elsewhere.example', 'other-typo.elsewhere.example']) {
+    const stderr = expect.stringContaining(target)
+    expect(await cairn(`${repoint} ${target}`)).toMatchObject({ code: 0, stderr })
+  }
 })
 
 function listAsked(): ReadonlySet<string> {

@@ -168,7 +168,28 @@ export const BREAKS: readonly Break[] = [
       },
       { command: 'cairn zone delete corp.example --yes', before: '4 deleted', after: '5 deleted' },
     ],
-    inputs: ['random 93, step 3'],
+    // Each leaves a name or a share of a split without an instance.
+    inputs: [
+      'random 18, step 2',
+      'random 59, step 3',
+      'random 76, step 2',
+      'random 92, step 3',
+      'random 93, step 3',
+      'random 106, step 3',
+      'random 114, step 3',
+    ],
+  },
+  {
+    upgradeStep: 'If you run `cairn apply --owner` without `--prune`, check with `--dry-run`',
+    inputs: ['random 43, step 3', 'random 56, step 2', 'random 90, step 3'],
+  },
+  {
+    upgradeStep: 'If a pipeline runs `cairn apply` before it starts the new instances',
+    inputs: ['docs/dns/routing.md, step 10'],
+  },
+  {
+    upgradeStep: 'If a service file names a namespace that does not exist',
+    inputs: ['docs/reference/service-files.md, step 1'],
   },
   {
     upgradeStep: 'If a script reads the exit code of `--dry-run`, expect 3',

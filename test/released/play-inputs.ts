@@ -56,14 +56,18 @@ export async function* play(
     if (command.kind !== 'job') return JSON.stringify(command)
     let output = ''
     const printed = Promise.withResolvers<number>()
-    const writeStderr = (text: string): void => void (output += text)
+    const writeStderr = (text: string): void => {
+      output += text
+      // A release that waits ends only if the simulated clock runs.
+      if (text.startsWith('waiting for')) void fixture.whileTimePasses(job)
+    }
     const write = (text: string): void => {
       writeStderr(text)
       // This command keeps running until the scenario ends.
       if (argv[0] === 'register' && !argv.includes('--persistent')) printed.resolve(0)
     }
     const server = { url, zone: 'nacos.', local: command, isServerKnown: true }
-    const job = command
+    const job: Promise<number> = command
       .job({ ...server, write, writeStderr, waitForSignal: () => signal.promise })
       .catch((error: unknown) => (writeStderr(String(error)), 1))
     jobs.push(job)

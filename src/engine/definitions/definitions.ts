@@ -268,7 +268,7 @@ export class Definitions {
     isProven: boolean,
     owner: string | undefined,
   ): Instance {
-    const { builder } = this.#deps
+    const { builder, collisions } = this.#deps
     const spec = {
       ...to,
       times: parseLeaseTimes(to.metadata),
@@ -276,8 +276,10 @@ export class Definitions {
       healthy: true,
       pending: !isProven || undefined,
       isApplied: owner === undefined || undefined,
+      // The same write may create the service, with a name that the owner moves to it.
+      yields: collisions.mustYield(grant, owner),
     } as const
-    const added = builder.register(grant, { service: this.find(grant), before: undefined }, spec)
+    const added = builder.fromRegistration(grant.action.service, undefined, spec, undefined)
     if (previous === undefined) return added
     return builder.inheritDrains(grant.action.service, withoutDrains(added), previous)
   }

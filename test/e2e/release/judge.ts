@@ -38,6 +38,8 @@ const LONG_STOP_MS = 3_500
 /** A bad release waits this long, in which Cairn also finds out that an instance is dead. */
 const BAD_TIMEOUT_SECONDS = 4
 const GOOD_TIMEOUT_SECONDS = 60
+/** For a good release that may use up its timeout. */
+const PARTIAL_TIMEOUT_SECONDS = 15
 /** What a busy host may add to the time that a command is allowed. */
 const SLACK_MS = 12_000
 /** A release needs three checks of an instance that works. The scheduled ones follow the switch. */
@@ -128,6 +130,7 @@ class ReleaseRun implements AsyncDisposable {
     try {
       await this.#deployment.deployHistory()
       await this.#waitForAnswers(this.#release.before)
+      await this.#waitForUnroutedList()
       await this.#runRelease(await this.#takeSnapshot())
       await sleep(AFTERMATH_MS)
     } catch (error) {
@@ -248,6 +251,7 @@ class ReleaseRun implements AsyncDisposable {
   get #timeoutSeconds(): number {
     const { isGood, mayWait } = this.#release
     if (!mayWait) return 0
+    if (startsInPart(this.#release)) return PARTIAL_TIMEOUT_SECONDS
     return isGood ? GOOD_TIMEOUT_SECONDS : BAD_TIMEOUT_SECONDS
   }
 
@@ -255,7 +259,8 @@ class ReleaseRun implements AsyncDisposable {
     const { after, isGood } = this.#release
     const timeoutMs = this.#timeoutSeconds * 1_000
     // A good release that is still waiting near its timeout waits in vain.
-    const allowedMs = isGood ? timeoutMs / 2 + SLACK_MS : timeoutMs + CHECK_TIMEOUT_MS + SLACK_MS
+    const mayTimeOut = !isGood || startsInPart(this.#release)
+    const allowedMs = SLACK_MS + (mayTimeOut ? timeoutMs + CHECK_TIMEOUT_MS : timeoutMs / 2)
     const limit = AbortSignal.timeout(allowedMs)
     const argv = this.#deployment.toCommand(after, this.#timeoutSeconds)
     const result = await this.#site.run(argv, url)
@@ -315,6 +320,18 @@ class ReleaseRun implements AsyncDisposable {
     if (changes.length > 0) throw new Error(`the failed release changed: ${changes.join('; ')}`)
   }
 
+  /** Without routing, the subscriber also gets the idle instances, and may hear of them later. */
+  async #waitForUnroutedList(): Promise<void> {
+    const { before, features } = this.#release
+    if (!features.has('no Nacos routing')) return
+    const running = hostsOf(before.backends).filter((host) => this.#backends.isRunning(host))
+    await eventually(() => {
+      const healthy = new Set(this.#clients.list.filter((it) => it.healthy).map(({ ip }) => ip))
+      const missing = running.filter((host) => !healthy.has(host))
+      if (missing.length > 0) throw new Error(`the subscriber lacks ${missing.join()}`)
+    }, SETTLE_MS)
+  }
+
   /** Waits until each member and the subscriber have all running servers of a version. */
   async #waitForAnswers(version: Version): Promise<void> {
     const isRouted = !this.#release.features.has('no Nacos routing')
@@ -332,6 +349,14 @@ class ReleaseRun implements AsyncDisposable {
       expectHosts('the subscriber', usable, isRouted ? serving : hostsOf(version.backends))
     }, SETTLE_MS)
   }
+}
+
+/**
+ * Returns true if the release selects a colour that is starting, apart from one dead instance.
+ * Cairn cannot know that this one will never start, so it switches only at the timeout.
+ */
+function startsInPart({ change, fate, features }: Release): boolean {
+  return change === 'revert' && fate === 'start slowly' && features.has('dead neighbour')
 }
 
 function expectCode(subject: string, result: TimedResult, ...right: readonly number[]): void {

@@ -30,6 +30,7 @@ const RUNS: readonly TinyRun[] = [
   { command: 'grpc.bench.ts 100', figure: /µs CPU per push.*\| [1-9]/ },
   { command: 'idle.bench.ts --runs 1 --seconds 11 --dist dist', figure: /RSS, MiB: [1-9]/ },
   { command: 'scale.bench.ts --instances 1000 --settle 1', figure: /RSS.* [1-9]/ },
+  { command: 'apply.bench.ts dist/cairn', figure: /heartbeat during a release.*: [1-9]/ },
   { command: 'risks.bench.ts 200 dist/cairn', figure: /dead upstream server: [1-9]/ },
   { command: 'records.bench.ts 200 dist/cairn', figure: /CPU per change: [1-9]/ },
   { command: 'large-publish.bench.ts grpc 10', figure: /10 of 10 listeners/ },

@@ -36,7 +36,7 @@ const EDITS_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
 /** Maximum characters of metadata in a write of several instances. */
 const METADATA_PER_WRITE = 200_000
 
-export type InstanceEdit = { readonly key: InstanceKey } & (
+type InstanceEdit = { readonly key: InstanceKey } & (
   | { readonly kind: 'put'; readonly put: InstancePut }
   | { readonly kind: 'removal' }
   /** The instance keeps its values, but its trial has shown that it is healthy. */

@@ -145,8 +145,7 @@ export class GuardedChanges {
   ): Promise<Guarded<HostDrainOutcome>> {
     const { changeRisks, hostDrains } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
-    const edit = (instance: Instance): Instance => undrain(instance, HOST_MARK)
-    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, edit)
+    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, endHostDrain)
     return this.#run(grant, query, assess, (own) => hostDrains.end(own, host))
   }
 
@@ -197,6 +196,10 @@ export class GuardedChanges {
       write: async (grant) => edit.write(grant),
     }
   }
+}
+
+function endHostDrain(instance: Instance): Instance {
+  return undrain(instance, HOST_MARK)
 }
 
 interface AliasRequest {

@@ -208,7 +208,7 @@ function rejectSuperseded({ ref, planned, written }: Entry, now: DefinitionForec
 
 /** Without an owner, Cairn cannot tell a line that was deleted from one in another host's file. */
 function rejectUnlisted(plans: readonly DefinitionForecast[]): void {
-  const [first] = plans.filter(({ plan }) => plan.unlisted.length > 0)
+  const first = plans.find(({ plan }) => plan.unlisted.length > 0)
   if (first === undefined) return
   const problem = `the definition of ${first.ref.name} omits instances that were applied earlier`
   const advice = 'send prune as true to remove them, or as false to keep them'

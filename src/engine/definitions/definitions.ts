@@ -102,12 +102,14 @@ export class Definitions {
       (name) => `another service also has the name ${name}; --prune removes it there`,
     )
     const hasRoles = [before, after].some((service) => service && usesRoles(service.settings))
+    // Nobody is starting in a service whose owner leaves and takes all instances along.
+    const isAbandoned = request.definition === undefined && !after?.instances.size
     return {
       ref,
       before,
       after,
       plan,
-      triesGainers: !hasRoles,
+      triesGainers: !hasRoles && !isAbandoned,
       takenNames: movedNames.map((name) => (name === ref.name ? undefined : name)),
       givenPasswords: (request.definition?.policy ?? []).flatMap((entry) =>
         entry.kind === 'check' ? passwordOf(entry.input.checker) : [],
@@ -170,7 +172,7 @@ export class Definitions {
       if (forecast.plan.differences.length > 0) onWritten(forecast)
       if (await this.#writeRest(grant, forecast, rest, decide)) return
     }
-    throw new CairnError('conflict', 'another client keeps changing the service: try again')
+    throw new CairnError('unavailable', 'another client keeps changing the service: try again')
   }
 
   /** Returns false at the first write that has to be planned again. */

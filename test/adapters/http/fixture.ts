@@ -117,6 +117,10 @@ export class HttpFixture implements AsyncDisposable {
   /** Only a test that overrides dependencies or uses `server` pays for a server of its own. */
   #own: HttpServer | undefined
   #borrowed: BorrowedServer | undefined
+  /** A release waits for its trials, so simulated time passes by itself while one is waiting. */
+  readonly #pacer = setInterval(() => {
+    if (this.member.releases.waiting > 0) this.clock.pass(50)
+  }, 1).unref()
   status: ServerStatus = 'UP'
   isLive = true
   canSave = true
@@ -246,6 +250,7 @@ export class HttpFixture implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    clearInterval(this.#pacer)
     this.pushes[Symbol.dispose]()
     this.member[Symbol.dispose]()
     this.#borrowed?.[Symbol.dispose]()

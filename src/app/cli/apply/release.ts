@@ -106,8 +106,8 @@ export class Release {
       this.#printRefusal({})
       throw new RiskError(
         "without --owner, Cairn cannot tell a deleted line from another host's file; nothing " +
-          'was changed. Apply the complete files once with --owner LABEL, and from then on it ' +
-          'removes what they omit. To keep the instances, add --prune=false',
+          'was changed. Remove the instances with cairn instance delete, or keep them with ' +
+          '--prune=false. To let apply remove them in future, give the files --owner LABEL',
       )
     }
     await this.#guard.confirm('Remove those instances?')

@@ -104,8 +104,6 @@ export function parseApplyCommand(
   if (typeof args === 'string') return args
   const owner = flags.get('owner')
   if (isOn(flags, 'prune') && owner === undefined) return '--prune requires --owner LABEL'
-  if (isOn(flags, 'wait') && isOn(flags, 'dry-run') && !isOn(flags, 'safe'))
-    return '--wait cannot be used with --dry-run'
   const timeout = flags.get('timeout') ?? '60'
   if (!/^\d{1,5}s?$/.test(timeout)) return `--timeout needs a number of seconds, not ${timeout}`
   const timeoutSeconds = Number.parseInt(timeout, 10)

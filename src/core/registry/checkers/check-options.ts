@@ -7,7 +7,7 @@ import type { OptionName } from './check-types.ts'
 import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
 
 /** The highest `rise` and `fall` of a check. */
-export const STREAK_MAX = 10
+const STREAK_MAX = 10
 
 interface OptionType {
   /** Describes the valid values. Completes "must be …". */

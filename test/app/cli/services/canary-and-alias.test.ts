@@ -31,9 +31,7 @@ async function cairn(line: string): Promise<string> {
   if (typeof job !== 'function') throw new Error(job)
   let printed = ''
   const write = (text: string): void => void (printed += text)
-  const running = job({ url, zone: 'nacos.', write, writeStderr: write } as CommandContext)
-  // A release waits for its trials.
-  await (name === 'apply' ? fixture.whileTimePasses(running) : running)
+  await job({ url, zone: 'nacos.', write, writeStderr: write } as CommandContext)
   return printed
 }
 

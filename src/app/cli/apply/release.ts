@@ -1,4 +1,6 @@
 /** Sends the services of the files to the server, which plans, tries and switches them together. */
+import { setPolicy } from '../../../core/definitions/policy.ts'
+import { usesRoles } from '../../../core/registry/routing.ts'
 import type {
   ReleasedServiceJson,
   ReleaseProgressJson,
@@ -6,7 +8,7 @@ import type {
   ServicePlanJson,
 } from '../../../api/definitions.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
-import { groupedName } from '../../../core/registry/state.ts'
+import { DEFAULT_SETTINGS, groupedName } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import type { Form } from '../../remote/api-client.ts'
 import { ChangeError } from '../../remote/change-error.ts'
@@ -50,7 +52,10 @@ export class Release {
     this.#progress = progress
     this.#deadline = performance.now() + args.timeoutSeconds * 1_000
     this.#guard = new Guard(args, context, {
-      printRefusal: (report) => this.#printRefusal(toRiskFields(report)),
+      printRefusal: (report) => {
+        this.#adviseOnRoles()
+        this.#printRefusal(toRiskFields(report))
+      },
     })
   }
 
@@ -127,7 +132,7 @@ export class Release {
         onProgress: (progress) => this.#showProgress(progress),
       })
       this.#keepPlans(part, response.services)
-      this.risks = addRisks(this.#args.isDryRun || !guard.dryRun ? response : {}, this.risks)
+      if (this.#args.isDryRun || !guard.dryRun) this.risks = addRisks(response, this.risks)
       return response
     } catch (error) {
       throw this.#explain(error, part)
@@ -169,6 +174,22 @@ export class Release {
     this.#progress?.show(describeProgress(progress))
   }
 
+  /**
+   * A trial establishes no role, so `--accept` would leave a database's name without an instance.
+   */
+  #adviseOnRoles(): void {
+    for (const [{ definition }, { dns, changes }] of this.plans) {
+      const instances = changes.filter(({ kind }) => kind === 'instance')
+      const actions = new Set(instances.map(({ action }) => action))
+      if (!actions.has('add') || !actions.has('remove') || definition === undefined) continue
+      if (!usesRoles(definition.policy.reduce(setPolicy, DEFAULT_SETTINGS))) continue
+      const advice =
+        'To replace its instances, use two runs: apply the files without --prune, and again with ' +
+        '--prune once cairn service show lists the new instances with their roles'
+      warn(this.#context, `${dns} routes by role. ${advice}`)
+    }
+  }
+
   #printRefusal(risks: RiskFields): void {
     const { isDryRun, output } = this.#args
     if (!isDryRun && output !== 'json') return
@@ -177,7 +198,7 @@ export class Release {
   }
 }
 
-function addRisks(response: Partial<ReleaseResponse>, sum: RiskFields): RiskFields {
+function addRisks(response: ReleaseResponse, sum: RiskFields): RiskFields {
   return toRiskFields({
     risks: [...(sum.risks ?? []), ...(response.risks ?? [])],
     unknownUses: [...(sum.unknownUses ?? []), ...(response.unknownUses ?? [])],

@@ -10,6 +10,8 @@ import { removeDrain } from '../registry/drain-reasons.ts'
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
 export interface IntendedChange {
   readonly edit?: ((instance: Instance) => Instance) | undefined
+  /** The instances whose removal is more than disabling them, such as a database's primary. */
+  readonly removed?: readonly Instance[] | undefined
   /** The new metadata of the service. */
   readonly metadata?: Metadata | undefined
   /** The end of a canary, which takes the place of `metadata`. */
@@ -24,7 +26,8 @@ export function applyIntent(service: RegistryService, change: IntendedChange): R
   const { edit = (instance: Instance) => instance, canary, added = [], editSettings } = change
   const metadata = canary ? metadataAfter(service, canary) : change.metadata
   const routed = metadata ? { ...service.settings, metadata } : service.settings
-  const instances = Instances.of([...added, ...service.instances.list.map(edit)])
+  const kept = service.instances.list.filter((instance) => !change.removed?.includes(instance))
+  const instances = Instances.of([...added, ...kept.map(edit)])
   return withoutUncheckedRoles(
     { ...service, settings: editSettings?.(routed) ?? routed, instances },
     service,

@@ -36,6 +36,11 @@ export function toInstanceDeletion(naming: Naming, request: InstanceDeletion): S
     intend(service) {
       // The instance of a connected client stays.
       const leaving = select(service).filter((it) => it.connection === undefined || !isLive(it))
+      // Removing a primary is a risk of its own, even if the name falls back to the replicas. A
+      // service's only address counts as disabled, because the guard lets that pass.
+      const hasOthers = service.instances.atAddress(request).length < service.instances.size
+      const isPrimary = leaving.some(({ key }) => service.roles?.get(key) === 'primary')
+      if (isPrimary && hasOthers) return { removed: leaving }
       return { edit: (instance) => (leaving.includes(instance) ? disable(instance) : instance) }
     },
     async write(grant) {
@@ -43,9 +48,7 @@ export function toInstanceDeletion(naming: Naming, request: InstanceDeletion): S
       // A registration may not have reached this member yet.
       const keys = found.length > 0 ? found : kinds.map((it) => instanceKey(it, ip, port, cluster))
       // The durable write can fail, so it goes first.
-      const isStored = (key: InstanceKey): number =>
-        Number(splitInstanceKey(key).kind === 'persistent')
-      for (const key of keys.toSorted((a, b) => isStored(b) - isStored(a)))
+      for (const key of keys.toSorted((a, b) => Number(isStored(b)) - Number(isStored(a))))
         await naming.deregister(grant, key, isByOwnUnit)
     },
   }
@@ -79,6 +82,10 @@ export function toServiceDeletion(naming: Naming): ServiceEdit<readonly Instance
       return [...deleted]
     },
   }
+}
+
+function isStored(key: InstanceKey): boolean {
+  return splitInstanceKey(key).kind === 'persistent'
 }
 
 /** Returns true if a client or a bridge would bring the instance back. */

@@ -33,6 +33,8 @@ import { jsonReply } from './json-replies.ts'
 import { progressToJson, trialsToJson } from './trial-replies.ts'
 
 const ROUTE = 'PUT /definitions'
+const HIDDEN_REMOVALS_NOTE =
+  'the change also removes what the definition omits; listing that requires read permission'
 
 export function releaseEndpoint(deps: HttpDeps): AnyEndpoint {
   return apiEndpoint({
@@ -70,8 +72,10 @@ export async function release<W extends Action>(
 ): Promise<ReleaseResponse> {
   const { guardedChanges, releases, dnsBarrier } = deps
   const change = guardedChanges.ofDefinitions<W>(targets, request.isDryRun)
-  const toJson = (plans: readonly DefinitionForecast[]): readonly ServicePlanJson[] =>
-    plans.map((plan) => planToJson(deps, grant, plan))
+  const toJson = (plans: readonly DefinitionForecast[]): readonly ServicePlanJson[] => {
+    const written = new Set(change.written)
+    return plans.map((plan) => planToJson(deps, grant, plan, written.has(plan)))
+  }
   try {
     const result = request.isDryRun
       ? { report: await releases.preview(grant, change, request) }
@@ -104,13 +108,20 @@ function errorsToJson({ errors }: DefinitionsError): ChangeErrorJson['errors'] {
   return errors.map(({ position, error }) => ({ position, message: error.message.trim() }))
 }
 
+/**
+ * A plan that is not written can be asked for again and again. So it hides its removals from a
+ * caller who may only write the service, or they would list all that an owner has applied.
+ */
 function planToJson(
-  { serviceQueries, naming, dns }: HttpDeps,
+  deps: HttpDeps,
   grant: Grant<Action>,
   { ref, before, plan, notes, movedNames, leftUnhealthy }: DefinitionForecast,
+  isWritten: boolean,
 ): ServicePlanJson {
+  const { serviceQueries, naming } = deps
   const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })
   const { differences, unlisted } = plan
+  const shown = differences.filter(({ action }) => mayRead || isWritten || action !== 'remove')
   const writer = grant.toWrite(ref)
   const service = writer === undefined ? before : naming.find(writer)
   const name = service ? serviceQueries.describe(service).dns : serviceQueries.nameOf(ref)
@@ -118,10 +129,10 @@ function planToJson(
   return {
     namespace: ref.namespace,
     service: groupedName(ref),
-    dns: `${name}.${dns().zone}`,
+    dns: `${name}.${deps.dns().zone}`,
     changed: differences.length > 0,
-    changes: mayRead ? differences : differences.map(({ from: _from, ...change }) => change),
-    notes,
+    changes: mayRead ? shown : shown.map(({ from: _from, ...change }) => change),
+    notes: shown.length < differences.length ? [...notes, HIDDEN_REMOVALS_NOTE] : notes,
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,

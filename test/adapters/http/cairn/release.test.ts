@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest'
+import { parseRoleName } from '../../../../src/core/auth/ids.ts'
+import { parseRight } from '../../../../src/core/auth/permissions.ts'
+import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { HttpFixture } from '../fixture.ts'
+import { as, securedFixture } from '../secured-fixture.ts'
 
 const DEFINITION = JSON.stringify({ instances: ['10.0.0.2:80'] })
 
@@ -15,4 +19,30 @@ test.each(['prepare', 'check', 'switch'])('the step %s of 0.11.0 changes nothing
   const form = `serviceName=web&definition=${DEFINITION}&step=${step}`
   expect(await http.text('PUT /cairn/v1/service/definition', form)).toContain('upgrade the cairn')
   expect(await http.text('GET /cairn/v1/service?serviceName=web')).toContain('not_found')
+})
+
+test.each([
+  ['a dry run', 'dryRun=true', 200],
+  ['a refusal', 'safe=true', 409],
+])('%s does not list the instances to a caller who may only write', async (_, params, status) => {
+  await using http = await securedFixture({ blind: 'other:*:*' })
+  await http.member.accountAdmin.addPermission(
+    internalGrant({ action: 'admin' }),
+    parseRoleName('role-of-blind'),
+    parseRight('public:*:naming/*', 'w'),
+  )
+  const put = (query: string, definition: object) =>
+    http.request(
+      `PUT /cairn/v1/definitions?owner=a&${query}`,
+      JSON.stringify({ services: [{ serviceName: 'web', definition }] }),
+      { 'content-type': 'application/json' },
+    )
+  const check = { type: 'none' }
+  await put(as('ops'), { instances: ['10.0.0.2:80'], check })
+  const empty = { instances: [], check }
+  expect((await put(`${as('ops')}&${params}&timeout=0`, empty)).text).toContain('10.0.0.2')
+  const reply = await put(`${as('blind')}&${params}&timeout=0`, empty)
+  expect(reply.status).toBe(status)
+  expect(reply.text).not.toContain('10.0.0.2')
+  expect(reply.text).toContain('requires read permission')
 })

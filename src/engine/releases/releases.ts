@@ -212,7 +212,12 @@ class Release<W extends Action, Outcome> {
     await rounds.whenAllEnd(clock.now() + this.#trials.runningTimeoutMs)
     this.#phase = 'last'
     this.#plans = new Map()
-    const released = await this.#switchIfReady()
+    let released = await this.#switchIfReady()
+    if (released === undefined && this.#hasVouched) {
+      // Giving up now would leave an instance healthy that fails the saved check.
+      await rounds.whenOneEnds(clock.now() + VOUCH_PAUSE_MS)
+      released = await this.#switchIfReady()
+    }
     if (released !== undefined) return released
     throw new NotReadyError(await this.#assess(this.#judgeTrials()), this.#listTried())
   }
@@ -361,7 +366,6 @@ class Release<W extends Action, Outcome> {
    */
   #isHopeless(): boolean {
     if (this.#plans.values().some(({ forecast }) => forecast.triesGainers)) return false
-    const fallOf = (check: Candidate['check']): number => (check ? thresholdsOf(check).fall : 0)
     return this.#judgeTrials().some(({ candidates, awaitedKeys }) =>
       candidates.some(
         ({ instance, trial, check, savedCheck }) =>
@@ -374,6 +378,10 @@ class Release<W extends Action, Outcome> {
   #nameOf(ref: ServiceRef, label: NameLabel): string {
     return withoutDot(this.#deps.localNames.nameOf(ref, label)).toLowerCase()
   }
+}
+
+function fallOf(check: Candidate['check']): number {
+  return check === undefined ? 0 : thresholdsOf(check).fall
 }
 
 function provenKeysIn(

@@ -142,6 +142,9 @@ export class Trials {
       return
     }
     trial.state = addTrialResult(trial.state, finding, thresholdsOf(trial.check))
+    // The release makes such an instance healthy itself, which the saved check would only undo.
+    const hasPassed = finding.outcome === 'passed' && trial.state.outcome === 'passed'
+    if (hasPassed && candidate.hasUnsavedCheck) return
     // If an instance's health lags behind its trial, its saved check runs at once too. It then
     // meets `rise` or `fall` within seconds, whatever the interval is.
     if (!candidate.isNew && healthy !== (finding.outcome === 'passed')) trials.hurry(ref, [key])

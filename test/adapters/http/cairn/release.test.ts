@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { parseRoleName } from '../../../../src/core/auth/ids.ts'
 import { parseRight } from '../../../../src/core/auth/permissions.ts'
+import { PASSED } from '../../../../src/core/health/check.ts'
+import { CHECK_KEY } from '../../../../src/core/registry/clusters.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
+import { REFUSED } from '../../../sim/prober.ts'
 import { HttpFixture } from '../fixture.ts'
 import { as, securedFixture } from '../secured-fixture.ts'
 
@@ -45,4 +48,33 @@ test.each([
   expect(reply.status).toBe(status)
   expect(reply.text).not.toContain('10.0.0.2')
   expect(reply.text).toContain('requires read permission')
+})
+
+test('an instance that has failed only the saved check may pass at the very end', async () => {
+  await using http = new HttpFixture()
+  const apply = (definition: object, timeout: number) =>
+    http.text(
+      `PUT /cairn/v1/service/definition?serviceName=web&timeout=${timeout}`,
+      `definition=${encodeURIComponent(JSON.stringify(definition))}`,
+    )
+  const instances = [{ address: '10.0.0.1:80', metadata: { v: '1' } }]
+  http.prober.targets.set('10.0.0.1:81', { afterMs: 1, finding: PASSED })
+  http.prober.targets.set('10.0.0.2:81', REFUSED)
+  http.prober.targets.set('10.0.0.2:80', { afterMs: 200, finding: PASSED })
+  http.prober.targets.set('10.0.0.1:80', { afterMs: 1, finding: PASSED })
+  await apply({ instances, route: 'v=1', check: { type: 'tcp', port: 81, fall: 1 } }, 0)
+  const metadata = JSON.stringify({ v: '2', [CHECK_KEY]: 'true' })
+  await http.text(
+    'POST /nacos/v1/ns/instance',
+    `serviceName=web&ip=10.0.0.2&port=80&metadata=${metadata}`,
+  )
+  for (let i = 0; i < 80; i++) {
+    http.clock.pass(100)
+    await new Promise(setImmediate)
+  }
+  expect(await http.text('GET /cairn/v1/service/checks?serviceName=web')).toMatch(
+    /"10.0.0.2"[^}]*"downBy":"checks"/,
+  )
+  const reply = await apply({ instances, route: 'v=2', check: { type: 'tcp', rise: 1 } }, 0)
+  expect(reply).toMatch(/^{"changed":true/)
 })

@@ -187,6 +187,17 @@ export class Naming {
     return isUsable(spec) ? register() : this.#deps.http.afterHandover(grant, key, register)
   }
 
+  /** Throws if registering an instance now would exceed a limit. Changes nothing. */
+  checkRegistration(grant: Grant<WriteService>, spec: InstanceSpec): void {
+    const { builder, registry } = this.#deps
+    const ref = grant.action.service
+    const service = this.#service(ref)
+    const before = unlessImported(service?.instances.get(keyOfSpec(spec)))
+    const after = builder.register(grant, { service, before }, spec)
+    const change = { kind: 'instance_put', ref, after, reason: 'registered' } as const
+    builder.check(ref, applyChanges(registry.snapshot, [change]))
+  }
+
   /**
    * Deregisters an instance, unless a connected client holds it. Returns false if it did not exist
    * or stays, which is not an error for Nacos clients. Removing a persistent instance ends its part

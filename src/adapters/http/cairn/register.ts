@@ -48,6 +48,8 @@ export function persistentInstanceEndpoint(deps: HttpDeps): AnyEndpoint {
         intend(service) {
           const intent = intendRegistration(toSpec())
           precondition({ exists: intent.added.every(({ key }) => service.instances.get(key)) })
+          // The check is written first, and would stay if the instance were rejected afterwards.
+          if (check !== undefined) naming.checkRegistration(grant, toSpec())
           const editSettings: IntendedChange['editSettings'] =
             check && ((before) => setCheck(before, check.cluster, check.input).settings)
           return { ...intent, editSettings }

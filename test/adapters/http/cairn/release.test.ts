@@ -78,3 +78,16 @@ test('an instance that has failed only the saved check may pass at the very end'
   const reply = await apply({ instances, route: 'v=2', check: { type: 'tcp', rise: 1 } }, 0)
   expect(reply).toMatch(/^{"changed":true/)
 })
+
+test('a registration that is rejected does not leave its check behind', async () => {
+  await using http = new HttpFixture()
+  const instances = Array.from({ length: 100 }, (_, i) => `10.0.1.${i + 1}:80`)
+  const definition = JSON.stringify({ instances })
+  await http.text('PUT /cairn/v1/service/definition', `serviceName=web&definition=${definition}`)
+  const form = 'serviceName=web&ip=10.0.0.1&port=80&check={"type":"http"}'
+  expect(await http.text('PUT /cairn/v1/instance', form)).toContain('instances_per_service_max')
+  expect(await http.json('GET /cairn/v1/service/checks?serviceName=web')).toHaveProperty(
+    'check',
+    null,
+  )
+})

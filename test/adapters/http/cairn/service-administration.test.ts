@@ -243,7 +243,7 @@ test('setting the threshold keeps the metadata and the owners', async () => {
   )
   const put = (value: string, name = 'db'): Promise<string> =>
     fixture.text(`PUT ${SERVICE}/threshold`, `serviceName=${name}&protectThreshold=${value}`)
-  expect(await put('0.3')).toBe('{"protectThreshold":0.3}')
+  expect(JSON.parse(await put('0.3'))).toMatchObject({ protectThreshold: 0.3, isRefused: false })
   for (const value of ['1.1', '-1', 'x']) expect(await put(value)).toMatch(/^400 /)
   expect(await put('0', 'other')).toMatch(/^404 /)
   expect(await fixture.json(`GET ${SERVICE}?serviceName=db`)).toMatchObject({

@@ -119,10 +119,15 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
   }
 }
 
+/** The actions follow each other without regard to the names that they take down. */
+function withAccepted(request: string, params: Action[1]): Action[1] {
+  return request.includes('/cairn/v1/') ? { ...params, acceptAll: 'true' } : params
+}
+
 /** Sends the actions in order, and rejects if one fails. */
 export async function perform(send: Send, actions: readonly Action[]): Promise<void> {
   for (const [request, params, headers] of actions) {
-    const { status, text } = await send(request, params, headers)
+    const { status, text } = await send(request, withAccepted(request, params), headers)
     if (status !== 200) throw new Error(`${request} ${JSON.stringify(params)}: ${status} ${text}`)
   }
 }

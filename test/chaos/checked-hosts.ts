@@ -87,7 +87,7 @@ export async function runDrains(run: Run, random: SimRandom): Promise<void> {
       : `instance/drain?serviceName=${service}&ip=${ip}&port=${WEB_PORT}`
     const send = async (method: string): Promise<number> => {
       for (; !run.isOver; await sleep(500)) {
-        const line = `${method} /cairn/v1/${route}`
+        const line = `${method} /cairn/v1/${route}&acceptAll=true`
         const { status, text } = await client.send(random.pick(run.members), line)
         // A host's drain reports the parts that have failed with status 200.
         if (status === 200 && !/"(?:error|mayBeKept)"/.test(text)) break

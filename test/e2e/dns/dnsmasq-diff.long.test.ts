@@ -103,6 +103,8 @@ test.skipIf(!hasDnsmasq)(
           domain: 'lan',
           owner: 'site',
           prune: String(changed),
+          // The previous seed's names have just been looked up.
+          acceptAll: 'true',
         })
         const response = await sendRequest(`${server.url}/cairn/v1/records/import`, {
           method: 'POST',

@@ -95,7 +95,7 @@ test.skipIf(!HAS_KNOT)('IXFR distrusts serials that a file or a secondary has us
     return /\sNS\s/.test(text)
   }
   expect(await output('record add ns.corp.test 10.0.0.1')).toContain('AAAA')
-  await run(server, `zone add ${ZONE} --serial 100 --yes`)
+  await run(server, `zone add ${ZONE} --serial 100 --accept ${ZONE}`)
   await eventually(async () => expect(await output(`zone show ${ZONE}`)).toContain('ahead'))
   await run(server, 'record add a.corp.test 10.0.0.2')
   // The change skips the secondary's serial.

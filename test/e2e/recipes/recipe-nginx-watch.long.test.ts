@@ -72,7 +72,7 @@ test.skipIf(!hasServer('nginx', '-v'))('nginx follows ports, a canary and a drai
   expect(count).toBeGreaterThanOrEqual(160)
   expect(count).toBeLessThanOrEqual(240)
 
-  await cairn(`instance drain orders 127.0.0.1:${canary.port}`)
+  await cairn(`instance drain orders 127.0.0.1:${canary.port} --accept orders.nacos`)
   await eventually(async () => expect(await countCanary(50)).toBe(0))
 })
 

@@ -366,7 +366,7 @@ test.runIf(IS_LONG && HAS_REDIS)(
     await expectAnswer('ro', first.host, third.host)
 
     const refused = await replace(second)
-    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('ro.nacos') })
+    expect(refused).toMatchObject({ code: 3, stderr: expect.stringContaining('use two runs') })
     expect(await cairn(write('db', list(second), policy))).toMatchObject({ code: 0 })
     await eventually(async () => {
       expect((await cairn('service show db')).stdout).toMatch(

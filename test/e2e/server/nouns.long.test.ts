@@ -244,7 +244,7 @@ test('instance set keeps a standby, and register says what it replaces', async (
   )
 })
 
-test('a change that empties a name asks first, unless its spelling is a released one', async () => {
+test('a change that empties a name asks first, and --yes accepts no risk', async () => {
   await cairn(
     'service add pay names.pay-v2=v=2',
     'instance add pay 127.0.1.1:80',
@@ -267,11 +267,12 @@ test('a change that empties a name asks first, unless its spelling is a released
     })
   }
   expect(await run('service delete pay-v2.nacos')).toMatchObject({ code: 1, stdout: '' })
-  expect(await run('instance drain pay 127.0.1.2:80 -y', refusing)).toMatchObject({
+  expect(await run('instance drain pay 127.0.1.2:80 -y', refusing)).toMatchObject({ code: 3 })
+  expect(await run('instance drain pay 127.0.1.2:80', { ask: async () => 'y' })).toMatchObject({
     code: 0,
     stderr: warning,
   })
-  expect(await run('instance drain pay 127.0.1.1:80 -y', refusing)).toMatchObject({
+  expect(await run('instance drain pay 127.0.1.1:80 --accept pay.nacos', refusing)).toMatchObject({
     code: 0,
     stderr: warning.replace('-v2', ''),
   })

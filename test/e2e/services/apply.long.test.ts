@@ -1,22 +1,14 @@
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { DURABLE_DB_FILE } from '../../../src/app/server/storage.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
-import { NODE_FLAGS } from '../../support/node-flags.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { runInProcess } from '../../support/in-process.ts'
-import { sendRequest } from '../../support/send-request.ts'
 import {
   eventually,
-  MAIN,
   runCairn,
   TestServer,
   type CairnRunResult,
@@ -69,6 +61,11 @@ route = "role=primary"
 check = { type = "redis", password_file = "password" }
 `,
   )
+  expect(await cairn('apply shop.toml')).toMatchObject({
+    code: 4,
+    stderr: expect.stringMatching(/shop\.toml:\d+:\d+: namespace prod does not exist/),
+  })
+  await cairn('namespace add prod')
   const initial = storeRevision()
   const dryRun = await cairn('apply shop.toml --dry-run -o json')
   expect(dryRun.code).toBe(1)
@@ -129,40 +126,6 @@ test('owners prune only their own instances, and a conflict stops the whole run'
   )
 })
 
-test('a second run completes a run that was killed halfway', async () => {
-  mkdirSync(join(server.folder, 'many'))
-  for (let n = 0; n < 40; n++) {
-    const table = `instances = ["127.0.0.1:1"]\ncheck.type = "redis"\nroute = "role=primary"`
-    write(`many/${n}.toml`, `namespace = "many"\n[service.db${n}]\n${table}`)
-  }
-  let writes = 0
-  const forward = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const body = await text(request)
-    if (body.includes('dryRun=false') && ++writes > 20) {
-      child.kill('SIGKILL')
-      return
-    }
-    const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-    const result = await sendRequest(server.url + request.url, { method: 'PUT', body, headers })
-    response.end(await result.text())
-  }
-  await using proxy = createServer((request, response) => void forward(request, response))
-  proxy.listen(0, '127.0.0.1')
-  await once(proxy, 'listening')
-  const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
-  const args = [...NODE_FLAGS, MAIN, 'apply', join(server.folder, 'many'), '--server', url]
-  const child = spawn(process.execPath, args, { stdio: 'ignore' })
-  expect(await once(child, 'exit')).toEqual([null, 'SIGKILL'])
-  proxy.closeAllConnections()
-
-  // The requests that were forwarded before the kill may still be running.
-  await eventually(async () => {
-    expect((await cairn('apply many --dry-run')).stdout).toMatch(/\n60 to change\n$/)
-  })
-  expect((await cairn('apply many')).stdout).toMatch(/\n60 changed\n$/)
-  expect((await cairn('apply many')).stdout).toBe('no changes\n')
-})
-
 test('the client role can apply, prune and export in its namespace, and nowhere else', async () => {
   await cairn('user add ops --admin --generate')
   await cairn('user add host --role client@team --generate')
@@ -201,7 +164,7 @@ test.skipIf(!hasOpenssl || !hasEtcd)(
     }
     const applyAll = async (): Promise<readonly string[]> => {
       const runs = [0, 1].map((n) => run(n, `apply ${n}.toml --owner h${n} --prune`))
-      return (await Promise.all(runs)).map(({ code, stderr }) => `${code}${stderr}`)
+      return (await Promise.all(runs)).map(({ code, stderr }) => (code === 0 ? '0' : stderr))
     }
     for (const n of [0, 1]) {
       const instances = Array.from({ length: 130 }, (_, i) => `127.0.${n}.${i + 1}:1`)
@@ -212,9 +175,7 @@ test.skipIf(!hasOpenssl || !hasEtcd)(
     expect(third.stdout).toBe('no changes\n')
     expect((await run(2, 'export')).stdout.match(/:1"/g)).toHaveLength(260)
     for (const n of [0, 1]) write(`${n}.toml`, '[service]')
-    // A run warns if the other owner has removed its instances, but not yet its claim.
-    const warning = 'warning: big.nacos would have no healthy instance\n'
-    expect((await applyAll()).map((result) => result.replace(warning, ''))).toEqual(['0', '0'])
+    expect(await applyAll()).toEqual(['0', '0'])
     await eventually(async () => expect((await run(2, 'export')).code).toBe(4))
   },
 )

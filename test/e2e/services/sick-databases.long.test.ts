@@ -23,8 +23,9 @@ test.skipIf(!HAS_MYSQL)(
     expect(errors[0]).toBe('mysql_1045')
     expect(await names.resolve('db')).toEqual([database.host])
 
-    // MySQL delays the first login with the corrected password too.
-    await names.apply([database], { type: 'mysql', ...GUIDE_LOGIN, password: 'another' })
+    // MySQL delays the first login with the corrected password too, so no trial can pass.
+    const untried = { accept: 'db.nacos' }
+    await names.apply([database], { type: 'mysql', ...GUIDE_LOGIN, password: 'another' }, untried)
     await names.waitForChecks(database, 4)
     expect(await names.resolve('db')).toEqual([database.host])
 

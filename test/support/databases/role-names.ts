@@ -29,11 +29,11 @@ export class RoleNames implements AsyncDisposable {
   }
 
   /** Sets the service's instances and its check, which is in the form of a service file. */
-  async apply(servers: readonly Address[], check: object): Promise<void> {
+  async apply(servers: readonly Address[], check: object, options: object = {}): Promise<void> {
     const instances = servers.map(({ host, port }) => `${host}:${port}`)
     const routes = { route: 'role=primary', names: { 'db-read': 'role=replica' } }
     const definition = JSON.stringify({ instances, check, ...routes })
-    const query = new URLSearchParams({ serviceName: 'db', definition }).toString()
+    const query = new URLSearchParams({ serviceName: 'db', definition, ...options }).toString()
     await new NacosApi(this.#server.url).call('PUT', `/cairn/v1/service/definition?${query}`)
   }
 

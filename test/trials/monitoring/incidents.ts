@@ -158,7 +158,11 @@ async function rejectMonitor(): Promise<void> {
 
 async function declare(serviceName: string, service: object): Promise<void> {
   const definition = JSON.stringify(service)
-  await cluster.call('PUT', '/cairn/v1/service/definition', { serviceName, definition })
+  await cluster.call('PUT', '/cairn/v1/service/definition', {
+    serviceName,
+    definition,
+    acceptAll: 'true',
+  })
 }
 
 /** Gives `HOST` ten services in two namespaces. Three have no other instance. */

@@ -182,7 +182,7 @@ test.each([
       `${NAME}2`,
       REINSTATE,
       `PUT /cairn/v1/service/check?serviceName=db&dryRun=true&check=${encodeURIComponent('{"type":"tcp"}')}`,
-      'DELETE /cairn/v1/service/check?serviceName=db',
+      'DELETE /cairn/v1/service/check?serviceName=db&accept=db.nacos',
     ]) {
       statuses.push((await fixture.request(route, undefined, { username: 'ann', password })).status)
     }

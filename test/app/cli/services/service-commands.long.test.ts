@@ -334,7 +334,8 @@ test('deregister removes instances of both kinds and prints what it removed', as
   expect(await cairn('instance delete orders 10.0.0.7:80')).toBe(
     'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n',
   )
-  expect(await cairn('instance delete orders 10.0.0.8:80')).toContain(
+  // The name loses its last IPv4 address.
+  expect(await cairn('instance delete orders 10.0.0.8:80', { accept: 'orders.nacos' })).toContain(
     '(ephemeral, cluster DEFAULT)',
   )
   expect(await cairn('instance delete orders [2001:db8::7]:80')).toContain(
@@ -539,17 +540,15 @@ test('service set warns about a split selector that matches no instance', async 
   await cairn('register api :79', PERSISTENT)
   await cairn('register api :80', { ...PERSISTENT, metadata: 'version=v2' })
   expect(await cairn('service set api split=version=v2:5')).toBe('set split to version=v2:5\n')
-  expect(await cairn('service set api split=version=v3:5')).toContain(
+  expect(await cairn('service set api split=version=v3:5', { accept: 'api.nacos' })).toContain(
     'note: no instance in DNS matches version=v3',
   )
 })
 
-test('drain warns only when no instance remains', async () => {
+test('a drain is refused only when no instance remains', async () => {
   for (const port of [80, 81]) await cairn(`register web :${port}`, PERSISTENT)
   expect(await cairn('instance drain web :80')).not.toContain('note:')
-  expect(await cairn('instance drain web :81')).toContain(
-    'web.nacos would have no healthy instance',
-  )
+  await expect(cairn('instance drain web :81')).rejects.toThrow('puts web.nacos at risk')
 })
 
 test('why retries while explanations are rate-limited', async () => {

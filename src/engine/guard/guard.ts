@@ -12,6 +12,7 @@
  *
  * Ephemeral instances are not in the store, so changes of them are ordered only on one member.
  * Writes that bypass the guard need no order: each might as well have come a moment later.
+ * An import of many records is judged outside the queue too, so that it holds up no drain.
  */
 import type { RiskReport } from '../../core/risks/risk.ts'
 import { hasCode } from '../../kernel/errors.ts'

@@ -12,6 +12,7 @@
  * Nothing is stored before step 3, and the wait lasts only as long as its request. A release that
  * fails, is cancelled or loses its server therefore leaves nothing behind.
  */
+import { WaitingRoom } from './waiting-room.ts'
 import { judgeRollout, needsTrial, type Candidate } from '../../core/definitions/rollout.ts'
 import type { NameLabel } from '../../core/definitions/traffic-shift.ts'
 import type { TrialState } from '../../core/definitions/trial.ts'
@@ -73,6 +74,8 @@ export interface Change<W extends Action, Outcome> {
 
 export interface ReleaseRequest extends GuardRequest {
   readonly timeoutMs: number
+  /** The length of the request's definitions, in characters. */
+  readonly size?: number | undefined
   /** Returns true once the client has closed its connection. */
   readonly hasLeft: () => boolean
   /** Called once per second while the release waits. */
@@ -96,18 +99,17 @@ interface Deps extends TrialDeps {
 
 export class Releases {
   readonly #deps: Deps
-  readonly #waitingMax: number
+  readonly #waiting: WaitingRoom
   readonly #starts = new TokenBucket(STARTS.burst, STARTS.refillMs, STARTS.clientsMax)
-  #waiting = 0
 
   constructor(deps: Deps, waitingMax: number) {
     this.#deps = deps
-    this.#waitingMax = waitingMax
+    this.#waiting = new WaitingRoom(waitingMax)
   }
 
   /** The number of releases that are waiting for their instances. */
   get waiting(): number {
-    return this.#waiting
+    return this.#waiting.count
   }
 
   /** Returns the risks that a change would have after its instances have passed. Runs no check. */
@@ -131,16 +133,8 @@ export class Releases {
     if (!mayBeRefused(request)) return release.switchUnguarded()
     const released = await release.trySwitch()
     if (released !== undefined) return released
-    if (this.#waiting >= this.#waitingMax) {
-      const problem = `${this.#waitingMax} releases are already waiting (naming.releases_max)`
-      throw new CairnError('overloaded', `${problem}: try again later`, { reason: 'write_refused' })
-    }
-    this.#waiting++
-    try {
-      return await release.waitAndSwitch(this.#starts.take(grant.client, this.#deps.clock.now()))
-    } finally {
-      this.#waiting--
-    }
+    using _ = this.#waiting.enter(grant.client, request.size ?? 0)
+    return await release.waitAndSwitch(this.#starts.take(grant.client, this.#deps.clock.now()))
   }
 }
 

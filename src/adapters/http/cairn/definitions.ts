@@ -68,7 +68,7 @@ function applyEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
     async handle({ ref, text, isPrune, isDryRun, begin, owner, isForce, isByOwnUnit }, grant) {
       const json = text === undefined ? undefined : (parseBoundedJson(text) ?? null)
       const target = toTarget(deps, grant, { ref, json, isPrune }, { owner, isForce, isByOwnUnit })
-      const request = { ...begin(isByOwnUnit ? 'way_out' : 'other'), isDryRun }
+      const request = { ...begin(isByOwnUnit ? 'way_out' : 'other'), isDryRun, size: text?.length }
       const { services, ...rest } = await release(deps, grant, [target], request)
       if (services[0] === undefined) throw noServiceError()
       return jsonReply({ ...rest, ...services[0] })

@@ -57,7 +57,13 @@ export function releaseEndpoint(deps: HttpDeps): AnyEndpoint {
       const accepted = given.accepted.union(toAcceptedNames(asStrings(body.accept)))
       const targets = await toTargets(deps, grant, body.services, options)
       const run = (onProgress?: ReleaseRequest['onProgress']): Promise<ReleaseResponse> =>
-        release(deps, grant, targets, { ...given, accepted, onProgress, isDryRun })
+        release(deps, grant, targets, {
+          ...given,
+          accepted,
+          onProgress,
+          isDryRun,
+          size: text.length,
+        })
       return hasProgress ? replyWithProgress(deps, grant, run) : jsonReply(await run())
     },
   })

@@ -93,7 +93,7 @@ describe('a release', () => {
     await fixture.add('10.0.0.1')
     const form = `serviceName=db&definition=${encode({ route: 'v=2' })}&timeout=2`
     const send = () => fixture.request(`PUT ${SERVICE}/definition`, form)
-    const responses = await fixture.whileTimePasses(Promise.all(Array.from({ length: 101 }, send)))
+    const responses = await fixture.whileTimePasses(Promise.all(Array.from({ length: 51 }, send)))
     const refused = responses.filter(({ status }) => status === 503)
     expect(refused.map(({ text }) => text)).toEqual([expect.stringContaining('releases_max')])
     expect(fixture.member.releases.waiting).toBe(0)

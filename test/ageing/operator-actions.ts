@@ -121,7 +121,8 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
 
 /** The actions follow each other without regard to the names that they take down. */
 function withAccepted(request: string, params: Action[1]): Action[1] {
-  return request.includes('/cairn/v1/') ? { ...params, acceptAll: 'true' } : params
+  const isGuarded = request.includes('/cairn/v1/') && typeof params !== 'string'
+  return isGuarded ? { ...params, acceptAll: 'true' } : params
 }
 
 /** Sends the actions in order, and rejects if one fails. */

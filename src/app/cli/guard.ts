@@ -34,12 +34,14 @@ export interface GuardArgs {
   readonly output: Format
 }
 
+type RefusalReason = 'at_risk' | 'not_ready'
+
 interface GuardOptions {
   /** True for an undrain or a rollback, which only `--safe` can refuse. */
   readonly isWayOut?: boolean
   readonly describe?: DescribeRisk | undefined
   /** Prints the output of a refused change. The default has the JSON of most commands. */
-  readonly printRefusal?: (report: GuardJson) => void
+  readonly printRefusal?: (reason: RefusalReason, report: GuardJson) => void
 }
 
 export class Guard {
@@ -139,7 +141,7 @@ export class Guard {
     if (report.isRefused !== true) return
     this.#refusal = report
     if (this.mayAsk) return
-    this.#printRefusal(report)
+    this.#printRefusal('at_risk', report)
     throw new RiskError(sanitizeForTerminal(describeRefusal(report)))
   }
 
@@ -148,14 +150,15 @@ export class Guard {
     // While instances are awaited, their lines say more than the risks that follow from them.
     if (awaited.length === 0) this.show(report)
     for (const line of awaited) this.#context.writeStderr(`${sanitizeForTerminal(line)}\n`)
-    this.#printRefusal(report)
+    this.#printRefusal('not_ready', report)
     return new RiskError(sanitizeForTerminal(describeTimeout(report)))
   }
 
-  #printRefusal(report: GuardJson): void {
+  #printRefusal(reason: RefusalReason, report: GuardJson): void {
     const { printRefusal } = this.#options
-    if (printRefusal !== undefined) printRefusal(report)
-    else if (this.#output === 'json')
-      this.#context.write(formatJson([{ changed: false, changes: [], ...toRiskFields(report) }]))
+    if (printRefusal !== undefined) return printRefusal(reason, report)
+    if (this.#output !== 'json') return
+    const fields = { reason, ...toRiskFields(report), trials: report.trials }
+    this.#context.write(formatJson([{ changed: false, changes: [], ...fields }]))
   }
 }

@@ -59,6 +59,10 @@ export interface RiskFacts {
   readonly losesOnlyInstance: boolean
   /** True if the name leads to a service whose primary the change takes out of service. */
   readonly losesPrimary: boolean
+  /** True if the name leads to a service that loses only instances with a share of 0%. */
+  readonly losesZeroShare: boolean
+  /** True if the name leads to a service that begins to route by role, with a check for that. */
+  readonly awaitsRoles: boolean
   /** True for a PTR record that goes together with the address that it stands for. */
   readonly isPtrOfRemovedAddress: boolean
 }
@@ -70,6 +74,8 @@ export type Exception =
   | 'only_instance'
   | 'switchover'
   | 'retirement'
+  | 'ended_canary'
+  | 'unknown_role'
   | 'not_working'
 
 type Applies = (risk: Risk['kind'], change: ChangeKind, facts: RiskFacts) => boolean
@@ -90,6 +96,10 @@ const EXCEPTIONS: readonly (readonly [Exception, Applies])[] = [
   ['switchover', (_, change, facts) => change === 'drain_instance' && facts.losesPrimary],
   // That is the orderly way to retire an address.
   ['retirement', (risk, _, facts) => isDeletion(risk) && facts.isPtrOfRemovedAddress],
+  // A promotion or a rollback ends that way.
+  ['ended_canary', (risk, _, facts) => risk === 'no_healthy_instance' && facts.losesZeroShare],
+  // Cairn learns the roles only with the first checks after the change.
+  ['unknown_role', (risk, _, facts) => risk === 'no_healthy_instance' && facts.awaitsRoles],
   // Nothing gets worse. That includes pruning a service whose instances are all drained.
   ['not_working', (_risk, _change, facts) => !facts.works],
 ]

@@ -1,4 +1,7 @@
 /** Finds the facts from which `exceptions.ts` decides whether a risk refuses a change. */
+import { hasRoleCheck } from '../registry/clusters.ts'
+import { usesRoles } from '../registry/routing.ts'
+import { retiresZeroShare } from './share-risks.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import { TYPE } from '../dns/protocol.ts'
 import { isWildcard, reverseNameOf } from '../dns/stored/names.ts'
@@ -40,6 +43,8 @@ export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews):
     isAnsweredAfter: isAnswered(risk, after),
     losesOnlyInstance: services.some((it) => losesOnlyInstance(versionsOf(it), change)),
     losesPrimary: services.some((it) => losesPrimary(versionsOf(it))),
+    losesZeroShare: services.some((it) => losesZeroShare(versionsOf(it))),
+    awaitsRoles: services.some((it) => awaitsRoles(versionsOf(it))),
     isPtrOfRemovedAddress: isPtrOfRemovedAddress(name, before, views),
   }
 }
@@ -82,6 +87,17 @@ function losesOnlyInstance({ before, after }: ServiceVersions, change: ChangeKin
 function losesPrimary({ before, after }: ServiceVersions): boolean {
   const list = after?.instances.list ?? []
   return list.some((one) => before.roles?.get(one.key) === 'primary' && !isInService(one))
+}
+
+function losesZeroShare({ before, after }: ServiceVersions): boolean {
+  return after !== undefined && retiresZeroShare(before, after)
+}
+
+/** Checks record roles only for a service that routes by them. */
+function awaitsRoles({ before, after }: ServiceVersions): boolean {
+  if (after === undefined || usesRoles(before.settings)) return false
+  const hasInstance = after.instances.list.some((it) => it.healthy && isInService(it))
+  return hasInstance && usesRoles(after.settings) && hasRoleCheck(after.settings)
 }
 
 function isPtrOfRemovedAddress(name: string, before: NameOutcome, views: NameViews): boolean {

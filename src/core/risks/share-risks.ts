@@ -2,12 +2,13 @@
  * Finds the risks of a service's split. They move traffic between versions while the name keeps
  * answering, so the comparison of answers in `compare-name.ts` cannot see them.
  */
-import type { Instance } from '../registry/instance.ts'
+import { changesRouting } from '../definitions/policy-changes.ts'
+import { isInService, withFinishedDrains } from '../routing/impact.ts'
+import { isSameMetadata, type Instance } from '../registry/instance.ts'
 import { isStaged } from '../registry/owners.ts'
 import { formatSelector, remainingPercent, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { chooseForRoute } from '../routing/candidates.ts'
-import { withFinishedDrains } from '../routing/impact.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { isCandidate, isHealthy } from '../routing/instance-status.ts'
 import { hasZeroShare, partOf, planServiceRoute, routedInstances } from '../routing/route-plan.ts'
@@ -82,6 +83,30 @@ export function findLiftedZeroShares(
     if (!isOnPurpose) lifted.add(formatSelector(part?.selector ?? []))
   }
   return [...lifted]
+}
+
+/**
+ * Returns true if a change only takes instances out of service to which the split gives 0%, as
+ * after a canary's rollback. That empties the extra name under which the canary was tried.
+ */
+export function retiresZeroShare(before: RegistryService, after: RegistryService): boolean {
+  const { route } = serviceRoutingOf(before)
+  if (route.split.length === 0 || changesRouting(before.settings, after.settings)) return false
+  const plan = planServiceRoute(withFinishedDrains(before), route, false)
+  const answering = new Set(listRouted(before, route).map(({ key }) => key))
+  const changed = before.instances.list.filter((instance) => {
+    const kept = after.instances.get(instance.key)
+    return (
+      kept === undefined || !isInService(kept) || !isSameMetadata(kept.metadata, instance.metadata)
+    )
+  })
+  const isRetired = (instance: Instance): boolean => {
+    const kept = after.instances.get(instance.key)
+    const isLeaving = kept === undefined || !isInService(kept)
+    return isLeaving && hasZeroShare(instance, plan) && !answering.has(instance.key)
+  }
+  const serving = changed.filter(isInService)
+  return serving.length > 0 && serving.every(isRetired)
 }
 
 /** Returns the instances that the name returns, or would return if they were healthy. */

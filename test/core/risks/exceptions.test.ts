@@ -6,6 +6,8 @@ const WORKING = {
   isAnsweredAfter: false,
   losesOnlyInstance: false,
   losesPrimary: false,
+  losesZeroShare: false,
+  awaitsRoles: false,
   isPtrOfRemovedAddress: false,
 }
 
@@ -18,6 +20,8 @@ test.each([
   ['no_healthy_instance', 'drain_host', { losesOnlyInstance: true }, 'only_instance'],
   ['no_healthy_instance', 'drain_instance', { losesPrimary: true }, 'switchover'],
   ['no_healthy_instance', 'drain_host', { losesPrimary: true }, undefined],
+  ['no_healthy_instance', 'drain_instance', { losesZeroShare: true }, 'ended_canary'],
+  ['no_healthy_instance', 'other', { awaitsRoles: true }, 'unknown_role'],
   ['primary_removed', 'other', { losesPrimary: true }, undefined],
   ['name_in_use', 'delete_service', {}, 'named_deletion'],
   ['name_in_use', 'delete_records', {}, 'named_deletion'],

@@ -2,7 +2,7 @@
  * Says which changes the guard has to refuse, from what clients get before and after them. It
  * follows the manual's table of exceptions, and shares no code with the server's.
  */
-import type { ServiceResponse } from '../../../src/api/services.ts'
+import type { InstanceJson, ServiceResponse } from '../../../src/api/services.ts'
 import type { Observed } from './answers.ts'
 import type { Purpose } from './changes.ts'
 
@@ -28,6 +28,7 @@ export function isExcused(
   if (kind === 'hides_answer') return after.names.get(name)?.state === 'ok'
   const isMaintenance = purpose === 'maintain instance' || purpose === 'maintain host'
   if (isMaintenance && leadsToOnlyInstance(name, purpose, [before, after])) return true
+  if (kind === 'no_healthy_instance' && endsCanary(name, before, after)) return true
   return !hasWorked(harm, before.names.get(name))
 }
 
@@ -37,6 +38,29 @@ function hasWorked({ kind }: Harm, before: Observed | undefined): boolean {
   if (before.state === 'ok' || before.state === 'wildcard') return true
   // A name with only a TXT record serves its clients too. One with only names below it has none.
   return before.state === 'bare' && before.target === undefined && kind !== 'delegation_unresolved'
+}
+
+/** Returns true if a name leads to an extra name, whose service loses only instances with 0%. */
+function endsCanary(name: string, before: Observation, after: Observation): boolean {
+  const passed = [name, ...(before.names.get(name)?.chain ?? [])]
+  if (!passed.some((it) => it.endsWith('extra.nacos'))) return false
+  return before.services.entries().some(([label, { instances, metadata }]) => {
+    const next = after.services.get(label)
+    const share = /:(0|100)$/.exec(metadata['dns.split'] ?? '')?.[1]
+    if (next === undefined || share === undefined || !('dns.name.extra' in metadata)) return false
+    const keys = ['dns.split', 'dns.route', 'dns.name.extra', 'dns.locality']
+    if (keys.some((key) => next.metadata[key] !== metadata[key])) return false
+    const kept = new Set(next.instances.filter(isInService).map(({ ip }) => ip))
+    const lost = instances.filter((it) => isInService(it) && !kept.has(it.ip))
+    const answered = before.names.get(`${label}.nacos`)?.addresses ?? []
+    const hasNoShare = ({ ip, metadata: labels }: InstanceJson): boolean =>
+      (labels['version'] === 'v2') === (share === '0') && !answered.includes(ip)
+    return lost.length > 0 && lost.every(hasNoShare)
+  })
+}
+
+function isInService({ state }: InstanceJson): boolean {
+  return state === 'well' || state === 'unhealthy'
 }
 
 /** Returns true if a name leads to a service that had one instance or host, and has lost that. */

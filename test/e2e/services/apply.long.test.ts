@@ -7,12 +7,7 @@ import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
 import { hasOpenssl } from '../../support/certificate.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { runInProcess } from '../../support/in-process.ts'
-import {
-  eventually,
-  runCairn,
-  TestServer,
-  type CairnRunResult,
-} from '../../support/server.ts'
+import { eventually, runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 
 let server: TestServer

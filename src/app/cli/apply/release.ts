@@ -1,4 +1,5 @@
 /** Sends the services of the files to the server, which plans, tries and switches them together. */
+import type { GuardJson } from '../../../api/risks.ts'
 import { setPolicy } from '../../../core/definitions/policy.ts'
 import { usesRoles } from '../../../core/registry/routing.ts'
 import type {
@@ -52,9 +53,9 @@ export class Release {
     this.#progress = progress
     this.#deadline = performance.now() + args.timeoutSeconds * 1_000
     this.#guard = new Guard(args, context, {
-      printRefusal: (report) => {
+      printRefusal: (reason, report) => {
         this.#adviseOnRoles()
-        this.#printRefusal(toRiskFields(report))
+        this.#printRefusal(reason, report)
       },
     })
   }
@@ -91,7 +92,7 @@ export class Release {
       const { reason } = error.details
       if (reason === 'unlisted' && (await this.#decideOnUnlisted(part))) return this.#apply(part)
       if (reason !== 'superseded') throw error
-      this.#printRefusal({})
+      this.#printRefusal(reason)
       const advice = 'Repeat the command only if these files are still the newest'
       throw new RiskError(`${error.message}; nothing was changed. ${advice}`)
     }
@@ -108,7 +109,7 @@ export class Release {
       warn(this.#context, `an earlier apply added ${subject} to ${dns}, which the files omit`)
     }
     if (!this.#guard.mayAsk) {
-      this.#printRefusal({})
+      this.#printRefusal('unlisted')
       throw new RiskError(
         "without --owner, Cairn cannot tell a deleted line from another host's file; nothing " +
           'was changed. Remove the instances with cairn instance delete, or keep them with ' +
@@ -190,11 +191,12 @@ export class Release {
     }
   }
 
-  #printRefusal(risks: RiskFields): void {
+  #printRefusal(reason: string, report: GuardJson = {}): void {
     const { isDryRun, output } = this.#args
     if (!isDryRun && output !== 'json') return
     const plans = isDryRun ? [...this.plans.values()] : this.applied
-    this.#context.write(formatReport(plans, this.#args, risks))
+    const fields = { reason, ...toRiskFields(report), trials: report.trials }
+    this.#context.write(formatReport(plans, this.#args, fields))
   }
 }
 

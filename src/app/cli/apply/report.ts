@@ -4,7 +4,6 @@ import { type JsonObject } from '../../../kernel/json.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import { formatPair, formatValue } from './format-toml.ts'
 import type { ApplyArgs } from './usage.ts'
-import type { RiskFields } from '../risks.ts'
 
 const SIGNS: Readonly<Record<string, string>> = { add: '+', change: '~', remove: '-' }
 /** Long enough for a check, but not for its CA certificates. */
@@ -14,11 +13,11 @@ const LINE_MAX = 240
 export function formatReport(
   results: readonly ServicePlanJson[],
   { output, isDryRun }: Pick<ApplyArgs, 'output' | 'isDryRun'>,
-  risks: RiskFields = {},
+  fields: object = {},
 ): string {
   const count = results.reduce((sum, { changes }) => sum + changes.length, 0)
   if (output === 'json') {
-    return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results, ...risks })
+    return formatJson({ changed: count > 0, dryRun: isDryRun, count, services: results, ...fields })
   }
   const lines = results.flatMap(({ dns, changes, notes }) => {
     const items = [

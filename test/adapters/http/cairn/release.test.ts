@@ -91,3 +91,42 @@ test('a registration that is rejected does not leave its check behind', async ()
     null,
   )
 })
+
+/** Returns a server whose service `web` has a healthy instance of each version, and a policy. */
+async function startWith(policy: object): Promise<HttpFixture> {
+  const http = new HttpFixture()
+  const instances = [1, 2].map((v) => ({ address: `10.0.0.${v}:80`, metadata: { v: String(v) } }))
+  expect(await define(http, { instances, ...policy })).toBe(200)
+  for (let second = 0; second < 10; second++) {
+    http.clock.pass(1_000)
+    await new Promise(setImmediate)
+  }
+  return http
+}
+
+async function define(http: HttpFixture, definition: object): Promise<number> {
+  const form = `serviceName=web&timeout=5&definition=${JSON.stringify(definition)}`
+  return (await http.request('PUT /cairn/v1/service/definition', form)).status
+}
+
+test.each([
+  [{ split: { 'v=2': 0 } }, 200],
+  [{ split: { 'v=2': 5 } }, 409],
+  [{ route: 'v=1' }, 409],
+])('under %j, the drain that empties an extra name gets status %i', async (policy, status) => {
+  await using http = await startWith({ names: { next: 'v=2' }, ...policy })
+  const drain = 'POST /cairn/v1/instance/drain?serviceName=web&ip=10.0.0.2&port=80'
+  expect(await http.request(drain)).toMatchObject({ status })
+})
+
+test.each([
+  ['redis', 200],
+  ['tcp', 409],
+])('a first role route with a %s check gets status %i', async (type, status) => {
+  await using http = await startWith({})
+  const metadata = JSON.stringify({ 'dns.route': 'role=primary' })
+  const form = `serviceName=web&metadata=${metadata}&check=${JSON.stringify({ type })}`
+  expect(await http.request('PUT /cairn/v1/service/policy', form)).toMatchObject({ status })
+  await using other = await startWith({})
+  expect(await define(other, { route: 'role=primary', check: { type } })).toBe(status)
+})

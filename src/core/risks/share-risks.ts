@@ -2,7 +2,6 @@
  * Finds the risks of a service's split. They move traffic between versions while the name keeps
  * answering, so the comparison of answers in `compare-name.ts` cannot see them.
  */
-import { changesRouting } from '../definitions/policy-changes.ts'
 import { isInService, withFinishedDrains } from '../routing/impact.ts'
 import { isSameMetadata, type Instance } from '../registry/instance.ts'
 import { isStaged } from '../registry/owners.ts'
@@ -91,22 +90,21 @@ export function findLiftedZeroShares(
  */
 export function retiresZeroShare(before: RegistryService, after: RegistryService): boolean {
   const { route } = serviceRoutingOf(before)
-  if (route.split.length === 0 || changesRouting(before.settings, after.settings)) return false
+  const hasSamePolicy = isSameMetadata(before.settings.metadata, after.settings.metadata)
+  if (route.split.length === 0 || !hasSamePolicy) return false
   const plan = planServiceRoute(withFinishedDrains(before), route, false)
   const answering = new Set(listRouted(before, route).map(({ key }) => key))
-  const changed = before.instances.list.filter((instance) => {
-    const kept = after.instances.get(instance.key)
-    return (
-      kept === undefined || !isInService(kept) || !isSameMetadata(kept.metadata, instance.metadata)
-    )
-  })
-  const isRetired = (instance: Instance): boolean => {
-    const kept = after.instances.get(instance.key)
-    const isLeaving = kept === undefined || !isInService(kept)
-    return isLeaving && hasZeroShare(instance, plan) && !answering.has(instance.key)
+  const leaves = ({ key }: Instance): boolean => {
+    const kept = after.instances.get(key)
+    return kept === undefined || !isInService(kept)
   }
-  const serving = changed.filter(isInService)
-  return serving.length > 0 && serving.every(isRetired)
+  const isRelabelled = ({ key, metadata }: Instance): boolean =>
+    !isSameMetadata(metadata, after.instances.get(key)?.metadata ?? metadata)
+  const serving = before.instances.list.filter(isInService)
+  if (serving.some((instance) => !leaves(instance) && isRelabelled(instance))) return false
+  const leaving = serving.filter(leaves)
+  const isIdle = (it: Instance): boolean => hasZeroShare(it, plan) && !answering.has(it.key)
+  return leaving.length > 0 && leaving.every(isIdle)
 }
 
 /** Returns the instances that the name returns, or would return if they were healthy. */

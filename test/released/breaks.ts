@@ -176,6 +176,7 @@ export const BREAKS: readonly Break[] = [
       'random 92, step 3',
       'random 93, step 3',
       'random 106, step 3',
+      'random 114, step 3',
     ],
   },
   {

@@ -306,7 +306,7 @@ test.skipIf(!hasOpenssl)(`an invalid certificate prevents startup ${SKIP_NOTE}`,
     writeFileSync(files.cert, 'no certificate')
     const { code, stderr } = await runCairn([...tlsFlags(files), '--http.port=0', '--dns.port=0'])
     expect(code).toBe(78)
-    expect(stderr).toMatch(/^cairn: dns\.tls_cert .* has no PEM certificate\n$/m)
+    expect(stderr).toMatch(/^cairn: dns\.tls_cert .* has no PEM certificate; .*\n$/m)
   } finally {
     rmSync(folder, { recursive: true })
   }

@@ -21,6 +21,7 @@ const BOUNDED_HOLDERS = {
   ChangeRing: '10,000 changes',
   LoginThrottle: '20,000 pairs of user and address',
   table: '4,096 strings in kernel/intern.ts',
+  youngCache: '16,384 host names in core/dns/compile/address.ts',
 }
 
 async function takeHeapSnapshot(server: TestServer): Promise<string> {

@@ -76,6 +76,8 @@ export const BREAKS: readonly Break[] = [
   {
     upgradeStep: 'If a script splits piped tables or matches their words, read `-o json` instead.',
     transcript: [
+      // A service is created together with its policy.
+      { command: 'cairn history web', before: 'TIME  check set to NONE  127.0.0.1\n', after: '' },
       {
         command: 'cairn host undrain 127.0.1.7 -o json',
         before: ':80"]',

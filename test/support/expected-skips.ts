@@ -56,7 +56,7 @@ const SKIP_RULES: readonly SkipRule[] = [
   },
   {
     reason: 'the first two releases recorded no such interface',
-    covers: named(/\/released\.test\.ts > compatibility with release 0\.1\.0(-early)?:/),
+    covers: named(/\/released\.test\.ts > the stored data of release 0\.1\.0(-early)?:/),
     holds: always,
   },
   {

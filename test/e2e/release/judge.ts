@@ -361,7 +361,8 @@ function startsInPart({ change, fate, features }: Release): boolean {
 
 function expectCode(subject: string, result: TimedResult, ...right: readonly number[]): void {
   const { code, stderr, lateMs } = result
-  if (lateMs !== undefined) throw new Error(`${subject} took over ${lateMs} ms`)
+  if (lateMs !== undefined)
+    throw new Error(`${subject} took over ${lateMs} ms. ${stderr.slice(-600)}`)
   if (code === null || !right.includes(code))
     throw new Error(`${subject} exited with ${code}. ${stderr.slice(-600)}`)
 }

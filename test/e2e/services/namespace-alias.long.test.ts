@@ -24,7 +24,7 @@ test('a DNS alias resolves at once and after a restore, and yields to the settin
   await expectAnswer(first, name, '10.0.0.1')
   await expectAnswer(first, 'my_app.default_group.7f3c-2a9e.nacos', '10.0.0.1')
   await cairn(first, 'backup saved.backup')
-  await cairn(first, 'namespace set 7f3c-2a9e --alias=')
+  await cairn(first, 'namespace set 7f3c-2a9e --alias= --accept-all')
   await expectAnswer(first, name)
   await first.stop()
 

@@ -11,8 +11,11 @@ import { formatFile, listCompanions, metadataOf, serviceOf } from './service-fil
 
 const HISTORY_TIMEOUT_SECONDS = 60
 const RECONNECT_MS = 10_000
-/** An instance that slips still has long enough runs of successes, even with two checkers. */
-const SLIP_PERIOD = 7
+/**
+ * An instance that slips must still pass three trials in a row. The scheduled checks get every
+ * other turn, and a failed trial hurries one more, so a period of 7 could leave it only two.
+ */
+const SLIP_PERIOD = 11
 
 export class Deployment {
   readonly #site: Site

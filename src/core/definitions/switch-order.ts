@@ -161,9 +161,12 @@ function listShares({ instances }: RegistryService, { places }: Answer): readonl
  * If the pivot is too small for all of them, the first ones matter most.
  */
 function pickRepresentatives({ shares }: Serving): readonly InstanceKey[] {
-  const kindOf = ({ cluster, ip }: Instance): string => `${cluster} ${ip.includes(':')}`
-  const ofKinds = shares.flatMap((share) => [...Map.groupBy(share, kindOf).values()])
+  const ofKinds = shares.flatMap((share) => [...Map.groupBy(share, siteAndFamilyOf).values()])
   return [...shares, ...ofKinds].flatMap(([first]) => first?.key ?? [])
+}
+
+function siteAndFamilyOf({ cluster, ip }: Instance): string {
+  return `${cluster} ${ip.includes(':')}`
 }
 
 interface EarlyKeys {

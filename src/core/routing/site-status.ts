@@ -130,7 +130,6 @@ function isOnCanary(
   const { chosen, isProtected, capacity } = chooseCandidates(near, plan.protectThreshold, false)
   const spills = mode === 'spill' && capacity * OVERPROVISIONING < 1
   if (spills || (isProtected && mode !== 'only')) return false
-  const hasIPv4 = ({ ip }: Instance): boolean => isIPv4(canonicalHost(ip))
   const hasIPv6 = (instance: Instance): boolean =>
     hasIPv4(instance)
       ? input.isDualStack && instance.metadata.has(IPV6_KEY)
@@ -139,4 +138,8 @@ function isOnCanary(
   return [chosen, chosen.filter(hasIPv4), chosen.filter(hasIPv6)].some(
     (answer) => answer.every(isCanary) && answer.some((each) => canServe(each, input)),
   )
+}
+
+function hasIPv4({ ip }: Instance): boolean {
+  return isIPv4(canonicalHost(ip))
 }

@@ -93,7 +93,6 @@ export class HostDrains {
     ])
     // An instance may have registered in the meantime.
     if (keeps) targets = await this.#scan(grant, select)
-    const idOf = ({ ref, key }: Target): string => instanceRecordKey(ref, key)
     const done = new Map(first.map((outcome) => [idOf(outcome), outcome]))
     for (const outcome of await drain(targets.filter((target) => !done.has(idOf(target)))))
       done.set(idOf(outcome), outcome)
@@ -259,4 +258,8 @@ async function attempt<Result>(write: () => Promise<Result>): Promise<Result | C
     if (error instanceof CairnError) return error
     throw error
   }
+}
+
+function idOf({ ref, key }: Target): string {
+  return instanceRecordKey(ref, key)
 }

@@ -170,6 +170,10 @@ test.skipIf(!hasOpenssl || !hasEtcd)(
     expect(third.stdout).toBe('no changes\n')
     expect((await run(2, 'export')).stdout.match(/:1"/g)).toHaveLength(260)
     for (const n of [0, 1]) write(`${n}.toml`, '[service]')
+    // Whoever turns out to be the last owner would also remove the TTL, which it had not planned.
+    const failed = (await applyAll()).filter((result) => result !== '0')
+    expect(failed.length).toBeLessThanOrEqual(1)
+    for (const stderr of failed) expect(stderr).toContain('somebody else has changed the service')
     expect(await applyAll()).toEqual(['0', '0'])
     await eventually(async () => expect((await run(2, 'export')).code).toBe(4))
   },

@@ -30,7 +30,7 @@ test('a trial passes if only another member reaches the instance', async () => {
 test('failed trials make the checking member meet fall in seconds, despite the interval', async () => {
   const { sim, peers, force, health } = await startCheckedCluster(3, '1h', 40_000)
   force(sim.hosts, REFUSED)
-  expect(await changeCheck(sim, peers[0]!)).toBe('done')
+  expect(await changeCheck(sim, peers[0] as SimHost)).toBe('done')
   expect(health()).toEqual([false])
 })
 

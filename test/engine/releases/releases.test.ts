@@ -1,3 +1,4 @@
+import type { Engine } from '../../../src/engine/engine.ts'
 import { expect, test } from 'vitest'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { findService } from '../../../src/core/registry/state.ts'
@@ -26,7 +27,7 @@ async function start(table: object, working: readonly string[]) {
   await sim.pass(10_000)
   expect(first.state).toBe('done')
   const served = (host = c) => answerOf(host).map(({ ip, port }) => `${ip}:${port}`)
-  const stored = () => findService(c.member!.registry.snapshot, WEB)
+  const stored = () => findService((c.member as Engine).registry.snapshot, WEB)
   return { ...cluster, a, b, c, served, stored }
 }
 

@@ -95,9 +95,15 @@ function impactEndpoint(deps: HttpDeps): AnyEndpoint {
       if (isStaged) throw stagingError()
       const parsed = parseBoundedJson(list)
       const items = asObjects<DefinitionChangeJson>(parsed).map((item) => {
+        const { namespaceId, serviceName } = item
         const text = asString(item.definition)
         const definition = text === '' ? undefined : (parseBoundedJson(text) ?? null)
-        return { ...item, definition, prune: isPrune && options.owner !== undefined }
+        return {
+          namespaceId,
+          serviceName,
+          definition,
+          prune: isPrune && options.owner !== undefined,
+        }
       })
       const targets = await toTargets(deps, grant, Array.isArray(parsed) && items, options)
       const change = deps.guardedChanges.ofDefinitions<typeof grant.action>(targets, true)

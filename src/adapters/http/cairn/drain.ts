@@ -127,8 +127,9 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
       const result = await deps.guardedChanges.editService(grant, begin('way_out'), {
         addresses: [address],
         intend(service) {
-          const ending = requireInstances(service, address).filter((it) => !isKept(it, address))
-          return { edit: (one) => (ending.includes(one) ? undrain(one, address.owner) : one) }
+          const instances = requireInstances(service, address)
+          const ending = new Set(instances.filter((it) => !isKept(it, address)))
+          return { edit: (one) => (ending.has(one) ? undrain(one, address.owner) : one) }
         },
         write: (own) => endDrain(deps, own, address),
       })

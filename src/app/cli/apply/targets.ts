@@ -48,10 +48,10 @@ export async function readTargets(
   }
   warnOfAddresses(files.services, context)
   // Several hosts apply a table with `:PORT`, so none of them lists all instances.
-  const listed = files.services.map((service) => ({
-    ...service,
-    isPrune: isPrune ?? (service.hasLocalAddress ? false : undefined),
-  }))
+  const listed = files.services.map(({ ref, locate, json, definition, hasLocalAddress }) => {
+    const byDefault = hasLocalAddress ? false : undefined
+    return { ref, locate, json, definition, isPrune: isPrune ?? byDefault }
+  })
   return isPrune === true ? [...listed, ...(await findOmitted(listed, owner, context))] : listed
 }
 

@@ -43,7 +43,8 @@ function hasWorked({ kind }: Harm, before: Observed | undefined): boolean {
 /** Returns true if a name leads to an extra name, whose service loses only instances with 0%. */
 function endsCanary(name: string, before: Observation, after: Observation): boolean {
   const passed = [name, ...(before.names.get(name)?.chain ?? [])]
-  if (!passed.some((it) => it.endsWith('extra.nacos'))) return false
+  const scope = passed.map((it) => /^(?:_all\.)?extra\.(.*nacos)$/.exec(it)?.[1]).find(Boolean)
+  if (scope === undefined) return false
   return before.services.entries().some(([label, { instances, metadata }]) => {
     const next = after.services.get(label)
     const share = /:(0|100)$/.exec(metadata['dns.split'] ?? '')?.[1]
@@ -52,7 +53,7 @@ function endsCanary(name: string, before: Observation, after: Observation): bool
     if (keys.some((key) => next.metadata[key] !== metadata[key])) return false
     const kept = new Set(next.instances.filter(isInService).map(({ ip }) => ip))
     const lost = instances.filter((it) => isInService(it) && !kept.has(it.ip))
-    const answered = before.names.get(`${label}.nacos`)?.addresses ?? []
+    const answered = before.names.get(`${label}.${scope}`)?.addresses ?? []
     const hasNoShare = ({ ip, metadata: labels }: InstanceJson): boolean =>
       (labels['version'] === 'v2') === (share === '0') && !answered.includes(ip)
     return lost.length > 0 && lost.every(hasNoShare)

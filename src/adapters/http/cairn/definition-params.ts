@@ -25,6 +25,7 @@ import type { HttpDeps } from '../dependencies.ts'
 export const DEFINITION_BYTES_MAX: number = 4 * 1_024 * 1_024
 const VALUES_MAX = 400_000
 const SERVICES_MAX = 10_000
+/** How long parsing may hold the main thread. Adapters may not import the engine's pacer. */
 const SLICE_MS = 4
 
 export type SharedOptions = Pick<DefinitionRequest, 'owner' | 'isForce' | 'isByOwnUnit'>

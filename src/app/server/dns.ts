@@ -140,7 +140,8 @@ export class DnsSubsystem {
     })
     this.workers.transfers = transfers
     this.forwarding = new DnsForwarding(settings.dns, { workers: this.workers, clock, telemetry })
-    this.#follower = new NetworkFollower(settings, { network, workers: this.workers, table, clock })
+    const { workers, forwarding } = this
+    this.#follower = new NetworkFollower(settings, { network, workers, forwarding, table, clock })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
     // The explainer computes answers as the workers do, but outside them.
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))

@@ -5,6 +5,7 @@ import { readFileSync } from '../../adapters/files/owner-fs.ts'
 import type { ZoneSource } from '../../adapters/dns/zone-files.ts'
 import { OPERATOR_ACCOUNT } from '../../core/auth/ids.ts'
 import { isExempt, type Digests } from '../../core/cluster/differences.ts'
+import type { MemberReport } from '../../core/problems/facts.ts'
 import type { AdminAction } from '../../engine/auth/actions.ts'
 import type { Grant } from '../../engine/auth/authorizer.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -19,6 +20,16 @@ import type { ClusterBackupSchedule } from './backup-schedule.ts'
 const TOPIC = 'shared-settings'
 /** The time that another member has to read, compress and send its zone files. */
 const FETCH_TIMEOUT_MS = millis(20_000)
+
+/**
+ * The defaults of the previous release that have changed since, in their formatted form. A member
+ * of that release omits such a value from its digests, even if its settings file spells it out.
+ */
+const FORMER_DEFAULTS: Readonly<Record<string, string>> = {
+  'dns.forward_order': '"fastest"',
+  'dns.forward_single_labels': 'true',
+  'dns.forward_private_reverse': 'true',
+}
 
 interface SharedSettingsDeps {
   readonly settings: Settings
@@ -60,7 +71,7 @@ export class SharedSettingsSource {
     this.#mayDiffer = cluster.mayDiffer
   }
 
-  digests(): { settings: Digests; zones: Digests; mayDiffer: readonly string[] } {
+  digests(): Pick<MemberReport, 'settings' | 'formerDefaults' | 'zones' | 'mayDiffer'> {
     const { values, contents } = this.#running
     const settings = Object.entries({ ...values, ...contents }).map(([key, text]) => {
       return [key, createHash('sha256').update(text).digest('base64')] as const
@@ -68,8 +79,11 @@ export class SharedSettingsSource {
     const zones = (this.#deps.dns.zoneSources ?? []).flatMap(({ zone, digest }) =>
       digest === undefined ? [] : [[zone, digest] as const],
     )
+    const isFormerDefault = (key: string): boolean =>
+      Object.hasOwn(FORMER_DEFAULTS, key) && FORMER_DEFAULTS[key] === values[key]
     return {
-      settings: Object.fromEntries(settings),
+      settings: Object.fromEntries(settings.filter(([key]) => !isFormerDefault(key))),
+      formerDefaults: Object.fromEntries(settings.filter(([key]) => isFormerDefault(key))),
       zones: Object.fromEntries(zones),
       mayDiffer: this.#mayDiffer,
     }

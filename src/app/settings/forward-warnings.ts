@@ -1,4 +1,4 @@
-import { findMixedListWarning } from '../../core/dns/forward/mixed-list.ts'
+import { findMixedListWarning } from '../../core/dns/forward/private-servers.ts'
 import type { Settings } from './settings.ts'
 
 /** One busy client commonly has this many lookups in progress. */
@@ -19,7 +19,7 @@ export function* findForwardWarnings({
     const mixed = dns.forwardOrder === 'fastest' ? findMixedListWarning(servers) : undefined
     if (zone !== undefined)
       yield [key, `the rule for ${domain} has no effect, because ${zone} is the zone of services`]
-    else if (mixed !== undefined) yield [key, `${mixed}; set dns.forward_order = "listed"`]
+    else if (mixed !== undefined) yield [key, `${mixed}; remove dns.forward_order`]
     const isTrusted = (server: string): boolean => dns.forwardTrusted.includes(server)
     const fromFile = domain === '.' && dns.resolvConf !== undefined ? 'dns.resolv_conf' : undefined
     const other = servers.find((server) => !isTrusted(server)) ?? fromFile

@@ -20,6 +20,11 @@ export interface MemberReport {
   readonly certificates: Readonly<Record<string, CertificateValidity>>
   readonly ca: CaState
   readonly settings: Digests
+  /**
+   * The settings whose value was the default of the previous release, which `settings` omits.
+   * Undefined if the member runs that release.
+   */
+  readonly formerDefaults?: Digests | undefined
   readonly zones: Digests
   readonly mayDiffer: readonly string[]
   /** Undefined if the member has no floating address. */
@@ -140,6 +145,8 @@ export function parseMemberReport(value: unknown): MemberReport {
     certificates: Object.fromEntries(certificates),
     ca: CA_STATES.find((state) => state === json.ca) ?? 'external',
     settings: parseDigests(json.settings),
+    formerDefaults:
+      json.formerDefaults === undefined ? undefined : parseDigests(json.formerDefaults),
     zones: parseDigests(json.zones),
     mayDiffer: asStrings(json.mayDiffer),
     floating: parseFloatingReport(json.floating),

@@ -20,7 +20,7 @@ const FURTHER_TYPES: Readonly<Record<UpstreamRole, readonly number[]>> = {
   zone: [],
   wildcard_domain: [],
 }
-const PRIVATE = { blocksPrivateReverse: true, blocksSingleLabels: true }
+const PRIVATE = { forwardsPrivateReverse: false, forwardsSingleLabels: false }
 
 /**
  * Collects the outside names that one change depends on, and then asks about a few of them. It asks

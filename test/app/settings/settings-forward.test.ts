@@ -76,10 +76,11 @@ test('forwarding is off unless upstream servers are configured', () => {
 })
 
 test.each([
-  ['', '', [1, 2]],
-  ['', 'options ndots:2 rotate', [1, 1]],
-  ['', '# options rotate', [1, 2]],
-  ['forward = ["10.0.0.2", "10.0.0.3"]', '', [0, 0, 1]],
+  ['', '', [0, 1]],
+  ['', 'options ndots:2 rotate', [0, 0]],
+  ['', '# options rotate', [0, 1]],
+  ['forward = ["10.0.0.2", "10.0.0.3"]', '', [0, 1, 2]],
+  ['forward = ["10.0.0.2", "10.0.0.3"]\nforward_order = "fastest"', '', [0, 0, 1]],
   ['forward = ["10.0.0.2", "10.0.0.3"]\nforward_order = "listed"', '', [0, 1, 2]],
 ])('%j and a resolv.conf with %j give the tiers %j', (toml, options, tiers) => {
   const text = `nameserver 10.0.0.1\nnameserver 10.0.0.2\n${options}\n`
@@ -89,10 +90,36 @@ test.each([
 })
 
 test.each([
-  ['forward = ["10.0.0.2", "192.0.2.1"]', ['dns.forward_order']],
+  ['auto', '10.0.0.2 203.0.113.9 10.0.0.1 192.0.2.2 192.0.2.1 192.0.2.3'],
+  ['listed', '192.0.2.2 10.0.0.2 192.0.2.1 203.0.113.9 192.0.2.3 10.0.0.1'],
+])('the order %s asks %s', (order, expected) => {
+  const forward = 'forward = ["192.0.2.2", "10.0.0.2", "192.0.2.1", "203.0.113.9"]'
+  const { dns } = read(`[dns]\n${forward}\nforward_order = "${order}"`).settings
+  const servers = parseResolvConf('nameserver 192.0.2.3\nnameserver 10.0.0.1\n')
+  const [route] = buildRouting(dns, { servers, rotates: false }, ['203.0.113.5/24']).routes
+  expect(route?.servers.map(({ address }) => address).join(' ')).toBe(expected)
+  expect(route?.servers.map(({ tier }) => tier)).toEqual([0, 1, 2, 3, 4, 5])
+})
+
+test('a public server is a fallback even if resolv.conf rotates its servers', () => {
+  const servers = parseResolvConf('nameserver 192.0.2.3\nnameserver 10.0.0.1\nnameserver 10.0.0.2')
+  const [route] = buildRouting(read('').settings.dns, { servers, rotates: true }).routes
+  expect(route?.servers.map(({ address, tier }) => `${tier} ${address}`)).toEqual([
+    '0 10.0.0.1',
+    '0 10.0.0.2',
+    '1 192.0.2.3',
+  ])
+})
+
+test.each([
+  ['forward = ["10.0.0.2", "192.0.2.1"]', []],
+  ['forward = ["10.0.0.2", "192.0.2.1"]\nforward_order = "fastest"', ['dns.forward_order']],
   ['forward = ["10.0.0.2", "192.0.2.1"]\nforward_order = "listed"', []],
-  ['forward = ["10.0.0.2", "fe80::1%eth0", "100.100.2.136"]', []],
-  ['forward_zones = { corp = ["fd00::1", "2001:db8::1"] }', ['dns.forward_order']],
+  ['forward = ["10.0.0.2", "fe80::1%eth0", "100.100.2.136"]\nforward_order = "fastest"', []],
+  [
+    'forward_zones = { corp = ["fd00::1", "2001:db8::1"] }\nforward_order = "fastest"',
+    ['dns.forward_order'],
+  ],
   ['forward_zones = { "prod.nacos" = "10.0.0.2", xnacos = "10.0.0.2" }', ['prod.nacos. has no']],
   ['forward_per_client_max = 20', ['SERVFAIL']],
   ['forward = ["10.0.0.2", "10.0.0.3"]\nforward_trusted = ["10.0.0.2"]', ['fail validation']],

@@ -246,6 +246,21 @@ test.each<[string, Changes, string, readonly string[]]>([
     ['setting_differs b,c'],
   ],
   [
+    'a former default on the only upgraded member',
+    { a: { report: { formerDefaults: { 'dns.forward_order': '1' } } } },
+    'healthy 1',
+    [],
+  ],
+  [
+    'a former default on one of three upgraded members',
+    {
+      ...everyone({ report: { formerDefaults: {} } }),
+      a: { report: { formerDefaults: { 'dns.forward_order': '1' } } },
+    },
+    'degraded 1',
+    ['setting_differs b,c'],
+  ],
+  [
     'a zone on one member',
     { c: { report: { zones: { 'a.test.': '1' } } } },
     'degraded 1',

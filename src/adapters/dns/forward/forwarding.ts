@@ -8,7 +8,6 @@ import { FailureCache } from '../../../core/dns/forward/failure-cache.ts'
 import { ForwardedNames, type ResolvedQuestion } from '../../../core/dns/forward/forwarded-names.ts'
 import { LoopProbe } from '../../../core/dns/forward/loop-probe.ts'
 import { SuffixTable } from '../../../core/dns/forward/suffix-table.ts'
-import { isSpecialUse } from '../../../core/dns/forward/special-use-names.ts'
 import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { Upstream } from '../../../core/dns/forward/upstream.ts'
 import { describeRoute, type RouteState } from '../../../core/dns/forward/route-state.ts'
@@ -248,7 +247,7 @@ export class WorkerForwarding {
   #buildRoutes(): ForwardRoutes {
     return new ForwardRoutes(this.#upstreams.buildRules(this.#routing.routes, this.#listening), {
       isLocal: this.#deps.isAuthoritative,
-      isReserved: (name) => isSpecialUse(name, this.#deps.data.reserved),
+      reserved: this.#deps.data.reserved,
     })
   }
 

@@ -44,6 +44,7 @@ export class UpstreamList {
         this.#byKey.set(key, upstream)
         upstream.id ||= ++this.#lastId
         upstream.tier = server.tier
+        upstream.isPrivate = server.isPrivate
         upstream.isOwn = isOwn(server)
         if (upstream.isOwn) upstream.failure = 'looping'
         return upstream

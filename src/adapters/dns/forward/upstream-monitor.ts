@@ -98,7 +98,7 @@ export class UpstreamMonitor {
     const { successes, errors, probeErrors, lastAnswered, lastMissed } = upstream
     // No client asks a fallback until it is needed, so it gets a name that another server answered.
     // A public server must not learn internal names that way.
-    const lenders = this.route.upstreams.filter((other) => other.isPublic || !upstream.isPublic)
+    const lenders = this.route.upstreams.filter((other) => upstream.isPrivate || !other.isPrivate)
     const borrowed = lenders.find((other) => other.lastAnswered)?.lastAnswered
     const known = [lastAnswered ?? borrowed, lastMissed].filter(
       (question) => question !== undefined,

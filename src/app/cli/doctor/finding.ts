@@ -23,7 +23,6 @@ export type CheckName =
   | 'lookup'
   | 'failover'
   | 'outside'
-  | 'upstream'
 
 /** The result of one check. Only `fail` makes the command exit with code 1. */
 export interface Finding {

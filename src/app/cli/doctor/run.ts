@@ -15,7 +15,6 @@ import { checkLiveMembers } from './member-checks.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
 import { checkServer, checkStatus, getJson } from './server-checks.ts'
-import { checkUpstreams } from './upstream-checks.ts'
 import type { DoctorArgs } from './usage.ts'
 import { ignore } from '../../../kernel/errors.ts'
 
@@ -41,7 +40,6 @@ export async function runDoctor(args: DoctorArgs, context: CommandContext): Prom
     // The gRPC port refuses plain text without a word, which would look like a firewall.
     ...(server.needsTls === true ? [] : [isGrpcOff ? GRPC_OFF : grpc]),
     ...dns,
-    ...(server.me === undefined ? [] : await checkUpstreams(url)),
   ]
   const rows = findings.map((finding) => ({ ...finding }))
   context.write(args.output === 'table' ? formatReport(findings) : formatRows(rows, args.output))

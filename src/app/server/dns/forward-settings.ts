@@ -5,25 +5,36 @@ import type {
   WorkerForwardSettings,
 } from '../../../adapters/dns/forward/worker-settings.ts'
 import { attachedNets, type InterfaceAddress } from '../../../adapters/dns/local-addresses.ts'
-import { formatUpstream } from '../../../core/dns/forward/upstream-address.ts'
+import { isPrivateServer } from '../../../core/dns/forward/private-servers.ts'
+import { formatUpstream, parseUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { RouteSettings } from '../../../core/dns/forward/routes.ts'
 import { findServiceZone } from '../../settings/forward-warnings.ts'
 import { upstreamAddresses } from '../../settings/sections/dns/forward.ts'
 import type { Settings } from '../../settings/settings.ts'
 
-/** Builds the routes from the settings and the content of `dns.resolv_conf`. */
-export function buildRouting(dns: Settings['dns'], file: ResolvConf | undefined): ForwardRouting {
-  const isOrdered = dns.forwardOrder === 'listed'
-  const listed = (servers: readonly string[]): Tiers => tiersOf(servers, isOrdered)
-  const toRoute = (suffix: string, tiers: Tiers): RouteSettings => ({
-    suffix,
-    servers: upstreamAddresses([...new Set(tiers.flat())]).map(({ address, port }) => ({
-      address,
-      port,
-      tier: tiers.findIndex((tier) => tier.includes(formatUpstream({ address, port }))),
-      isTrusted: dns.forwardTrusted.includes(formatUpstream({ address, port })),
-    })),
-  })
+/**
+ * Builds the routes from the settings and the content of `dns.resolv_conf`. `attached` lists the
+ * networks of the host's addresses, whose servers count as private.
+ */
+export function buildRouting(
+  dns: Settings['dns'],
+  file: ResolvConf | undefined,
+  attached: readonly string[] = [],
+): ForwardRouting {
+  const isPrivate = (server: string): boolean =>
+    isPrivateServer(parseUpstream(server)?.address ?? '', attached)
+  const listed = (servers: readonly string[]): Tiers =>
+    tiersOf(servers, dns.forwardOrder !== 'fastest')
+  const toRoute = (suffix: string, asListed: Tiers): RouteSettings => {
+    const tiers = dns.forwardOrder === 'auto' ? putPrivateFirst(asListed, isPrivate) : asListed
+    const servers = upstreamAddresses([...new Set(tiers.flat())]).map(({ address, port }) => {
+      const server = formatUpstream({ address, port })
+      const tier = tiers.findIndex((each) => each.includes(server))
+      const isTrusted = dns.forwardTrusted.includes(server)
+      return { address, port, tier, isTrusted, isPrivate: isPrivate(server) }
+    })
+    return { suffix, servers }
+  }
   const rules = [...dns.forwardZones].filter(
     ([domain]) => findServiceZone(dns, domain) === undefined,
   )
@@ -44,6 +55,13 @@ type Tiers = readonly (readonly string[])[]
 
 function tiersOf(servers: readonly string[], isOrdered: boolean): Tiers {
   return isOrdered ? servers.map((server) => [server]) : [servers]
+}
+
+/** Moves the public servers behind all private ones. Both kinds keep their order and groups. */
+function putPrivateFirst(tiers: Tiers, isPrivate: (server: string) => boolean): Tiers {
+  const privateTiers = tiers.map((tier) => tier.filter(isPrivate))
+  const publicTiers = tiers.map((tier) => tier.filter((server) => !isPrivate(server)))
+  return [...privateTiers, ...publicTiers].filter((tier) => tier.length > 0)
 }
 
 /** Returns the client networks whose queries may be forwarded. */
@@ -70,8 +88,8 @@ export function forwardData({ dns }: Settings): WorkerForwardSettings {
     perClientMax: dns.forwardPerClientMax,
     randomizesCase: dns.forwardMixedCase,
     reserved: {
-      blocksPrivateReverse: !dns.forwardPrivateReverse,
-      blocksSingleLabels: !dns.forwardSingleLabels,
+      forwardsPrivateReverse: dns.forwardPrivateReverse,
+      forwardsSingleLabels: dns.forwardSingleLabels,
     },
     // With 96 and 128 random bits, neither value can be guessed during the life of the process.
     loop: { label: randomBytes(12).toString('hex'), proof: randomBytes(16).toString('hex') },

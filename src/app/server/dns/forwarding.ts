@@ -30,6 +30,7 @@ export class DnsForwarding implements Disposable {
   /** The last usable content of `dns.resolv_conf`. */
   #file: ResolvConf | undefined
   #isFileRefused = false
+  #attached: readonly string[] = []
   #poll: Disposable | undefined
   #loggedDown: ReadonlySet<string> = new Set()
 
@@ -60,6 +61,12 @@ export class DnsForwarding implements Disposable {
     this.#poll?.[Symbol.dispose]()
     if (settings.resolvConf === undefined) this.#file = undefined
     else this.#poll = this.#deps.clock.every(POLL_MS, () => this.#update())
+    this.#update()
+  }
+
+  /** Sets the networks of the host's addresses, whose upstream servers count as private. */
+  setAttached(networks: readonly string[]): void {
+    this.#attached = networks
     this.#update()
   }
 
@@ -107,7 +114,7 @@ export class DnsForwarding implements Disposable {
 
   #update(): void {
     if (this.#settings.resolvConf !== undefined) this.#readFile(this.#settings.resolvConf)
-    const routing = buildRouting(this.#settings, this.#file)
+    const routing = buildRouting(this.#settings, this.#file, this.#attached)
     if (isDeepStrictEqual(routing, this.#routing)) return
     this.#routing = routing
     this.domains.set(routing.domains)

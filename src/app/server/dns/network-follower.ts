@@ -1,5 +1,5 @@
 import type { HostNetwork } from '../../../adapters/dns/host-network.ts'
-import { localNets } from '../../../adapters/dns/local-addresses.ts'
+import { attachedNets, localNets } from '../../../adapters/dns/local-addresses.ts'
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import type { ZoneTable } from '../../../core/dns/compile/zone-table.ts'
 import type { EngineClock } from '../../../engine/ports.ts'
@@ -7,6 +7,7 @@ import { millis } from '../../../kernel/brand.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { listAllowedNetworks } from './forward-settings.ts'
+import type { DnsForwarding } from './forwarding.ts'
 import { listNameServers } from './settings.ts'
 
 const POLL_MS = millis(5_000)
@@ -14,6 +15,7 @@ const POLL_MS = millis(5_000)
 interface NetworkFollowerDeps {
   readonly network: HostNetwork
   readonly workers: Pick<DnsWorkerPool, 'setNetworks' | 'updateListeners'>
+  readonly forwarding: Pick<DnsForwarding, 'setAttached'>
   readonly table: Pick<ZoneTable, 'setNameServers'>
   readonly clock: Pick<EngineClock, 'every'>
 }
@@ -48,10 +50,11 @@ export class NetworkFollower implements Disposable {
 
   /** Returns false if the DNS table has no space for the new addresses. */
   #publish(): boolean {
-    const { network, workers, table } = this.#deps
+    const { network, workers, forwarding, table } = this.#deps
     this.localNets.splice(0, Infinity, ...localNets(network.interfaces))
     const allow = listAllowedNetworks(this.#settings.dns, network.interfaces)
     workers.setNetworks({ allow, localNets: this.localNets })
+    forwarding.setAttached(attachedNets(network.interfaces))
     try {
       table.setNameServers(listNameServers(this.#settings, network.interfaces))
       return true

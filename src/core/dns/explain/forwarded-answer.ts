@@ -1,4 +1,8 @@
-import { findNonexistentDomain } from '../forward/special-use-names.ts'
+import {
+  findNonexistentDomain,
+  isPrivateReverseName,
+  isSingleLabel,
+} from '../forward/special-use-names.ts'
 import { formatName, parseName } from '../name.ts'
 import { EDE, TYPE } from '../protocol.ts'
 import { SERVFAIL_HINTS } from './servfail-hints.ts'
@@ -62,8 +66,19 @@ export function joinHints(
 }
 
 function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {
-  const domain = suffix === undefined ? findNonexistentDomain(parseName(name)) : undefined
-  if (domain === undefined) return undefined
+  if (suffix !== undefined) return undefined
+  const wire = parseName(name.toLowerCase())
+  const domain = findNonexistentDomain(wire)
+  if (domain === undefined) return privateQuestionHint(wire)
   const rule = 'are forwarded only if dns.forward_zones lists their domain'
   return `names below ${formatName(domain)} ${rule}`
+}
+
+function privateQuestionHint(name: Uint8Array): string | undefined {
+  if (isPrivateReverseName(name))
+    return 'dns.forward_private_reverse keeps this lookup from the upstream servers'
+  const isPrivate = isSingleLabel(name) && formatName(name) !== 'localhost.'
+  return isPrivate
+    ? 'dns.forward_single_labels keeps this name from the upstream servers'
+    : undefined
 }

@@ -11,7 +11,11 @@ import type { FailureCache } from './failure-cache.ts'
 import type { ResolutionOutcome } from './resolution.ts'
 import type { LoopProbe } from './loop-probe.ts'
 import { isQuestionOf, isSameQuestion, type ForwardQuestion } from './question.ts'
-import { answerSpecialUse, type SpecialUseSettings } from './special-use-names.ts'
+import {
+  answerSpecialUse,
+  denyPrivateQuestion,
+  type SpecialUseSettings,
+} from './special-use-names.ts'
 import type { ForwardRoute, ForwardRoutes } from './routes.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
 
@@ -275,7 +279,7 @@ export class ForwardedNames {
     const local = hasRule ? undefined : answerSpecialUse(question, reserved)
     if (local !== undefined) return this.#setAnswer(local, FRESH, EDE.NONE)
     const pending = this.#pendingFor(question, hasStale)
-    if (pending === undefined) return this.#setError(RCODE.REFUSED, EDE.NOT_AUTHORITATIVE)
+    if (pending === undefined) return this.#handleUnrouted(question)
     // A query with RD=0 is answered from the cache only and never triggers recursion.
     if (!isRecursive) return this.#setError(RCODE.REFUSED, EDE.NONE)
     if (failures.has(question, this.now)) return this.#setError(RCODE.SERVFAIL, EDE.CACHED_ERROR)
@@ -283,6 +287,15 @@ export class ForwardedNames {
     count('cache_misses')
     this.pending = pending
     return FORWARD_LOOKUP.PENDING
+  }
+
+  /** Handles a question that no upstream server may get. Returns a `FORWARD_LOOKUP` value. */
+  #handleUnrouted(question: ForwardQuestion): number {
+    // If the name has a route, the question is private and all servers of that route are public.
+    const isPrivate = this.routes.routeOf(question.name) !== undefined
+    const denial = isPrivate ? denyPrivateQuestion(question) : undefined
+    if (denial !== undefined) return this.#setAnswer(denial, FRESH, EDE.NONE)
+    return this.#setError(RCODE.REFUSED, EDE.NOT_AUTHORITATIVE)
   }
 
   #pendingFor(question: ForwardQuestion, hasStale: boolean): PendingQuestion | undefined {

@@ -52,7 +52,7 @@ export function chooseRequestOptions(
   randomization: CaseRandomization,
   now: number,
 ): UpstreamRequestOptions {
-  const isPublicDefault = route.suffix.length === 1 && upstream.isPublic
+  const isPublicDefault = route.suffix.length === 1 && upstream.hasPublicAddress
   const wantsCase = randomization === 'auto' ? isPublicDefault : randomization
   return {
     randomizesCase: wantsCase && upstream.preservesCase(now),

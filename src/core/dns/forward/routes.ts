@@ -1,6 +1,7 @@
 import { nameKey } from '../name.ts'
 import { TYPE } from '../protocol.ts'
 import type { ForwardQuestion } from './question.ts'
+import { isPrivateQuestion, isSpecialUse, type SpecialUseSettings } from './special-use-names.ts'
 import { SuffixTable } from './suffix-table.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
 import type { Upstream } from './upstream.ts'
@@ -22,7 +23,8 @@ export interface ForwardRoute {
 export interface RouteSettings {
   /** A domain such as `corp.example.`, or `.` for the default route. */
   readonly suffix: string
-  readonly servers: readonly (UpstreamAddress & Pick<Upstream, 'tier' | 'isTrusted'>)[]
+  readonly servers: readonly (UpstreamAddress &
+    Pick<Upstream, 'tier' | 'isTrusted' | 'isPrivate'>)[]
 }
 
 export interface RouteRule {
@@ -30,25 +32,28 @@ export interface RouteRule {
   readonly upstreams: readonly Upstream[]
 }
 
-/** Predicates for names that are excluded from forwarding. */
+/** Describes the names that are excluded from forwarding. */
 export interface ForwardExclusions {
   /**
    * Returns true if the name is in a local zone. An upstream's CNAME chain is cut at such a name,
    * because local data takes precedence.
    */
   readonly isLocal: (name: Uint8Array) => boolean
-  /** Returns true for a special-use name, which is answered locally unless a rule forwards it. */
-  readonly isReserved: (name: Uint8Array) => boolean
+  /** Decides which names are answered locally or kept private, unless a rule forwards them. */
+  readonly reserved: SpecialUseSettings
 }
 
 /**
  * Routing table for DNS forwarding: conditional routes by suffix, plus a default route. The longest
- * suffix wins.
+ * suffix wins. A private question, such as the reverse lookup of 10.0.0.7, takes the default route
+ * without its public servers.
  */
 export class ForwardRoutes {
   readonly all: readonly ForwardRoute[]
   readonly #conditional: SuffixTable<ForwardRoute>
   readonly #default: ForwardRoute | undefined
+  /** The default route with only its private servers. Undefined if it has none. */
+  readonly #private: ForwardRoute | undefined
   readonly #exclusions: ForwardExclusions
 
   constructor(rules: readonly RouteRule[], exclusions: ForwardExclusions) {
@@ -56,6 +61,7 @@ export class ForwardRoutes {
     const bySuffix = new Map(rules.map((rule) => [nameKey(rule.suffix), this.#createRoute(rule)]))
     this.all = [...bySuffix.values()]
     this.#default = bySuffix.get('\0')
+    this.#private = this.#default && withoutPublicServers(this.#default)
     const conditional = this.all.filter((route) => route !== this.#default)
     this.#conditional = new SuffixTable(conditional.map((route) => [route.suffix, route]))
   }
@@ -68,13 +74,15 @@ export class ForwardRoutes {
   /** Returns the route for a lower-case, non-local name, or undefined if it is not forwarded. */
   routeOf(name: Uint8Array): ForwardRoute | undefined {
     const route = this.findConditional(name)
-    return route ?? (this.#exclusions.isReserved(name) ? undefined : this.#default)
+    return route ?? (isSpecialUse(name, this.#exclusions.reserved) ? undefined : this.#default)
   }
 
   /** Returns the route for a question, or undefined if it is not forwarded. */
   routeFor({ name, type, isParentSide }: ForwardQuestion): ForwardRoute | undefined {
     const isAbove = isParentSide === true && type === TYPE.DS
-    return this.routeOf(isAbove ? name.subarray(1 + (name[0] ?? 0)) : name)
+    const route = this.routeOf(isAbove ? name.subarray(1 + (name[0] ?? 0)) : name)
+    if (route !== this.#default || route === this.#private) return route
+    return isPrivateQuestion(name, type, this.#exclusions.reserved) ? this.#private : route
   }
 
   #isInBailiwick(route: ForwardRoute, name: Uint8Array): boolean {
@@ -89,4 +97,11 @@ export class ForwardRoutes {
     }
     return route
   }
+}
+
+/** Returns the route itself if all of its servers are private, and undefined if none is. */
+function withoutPublicServers(route: ForwardRoute): ForwardRoute | undefined {
+  const upstreams = route.upstreams.filter(({ isPrivate }) => isPrivate)
+  if (upstreams.length === 0) return undefined
+  return upstreams.length === route.upstreams.length ? route : { ...route, upstreams }
 }

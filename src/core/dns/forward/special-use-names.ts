@@ -6,11 +6,15 @@ import { buildLocalEntry } from './entry-draft.ts'
 import type { ForwardQuestion } from './question.ts'
 import { SuffixTable } from './suffix-table.ts'
 
+/**
+ * Says where two kinds of question may go if no rule covers them: `true` to all servers of the
+ * default route, `auto` only to its private servers, and `false` nowhere.
+ */
 export interface SpecialUseSettings {
-  /** Answer NXDOMAIN to reverse lookups of private addresses instead of forwarding them. */
-  readonly blocksPrivateReverse: boolean
-  /** Answer NXDOMAIN to address queries for single-label names instead of forwarding them. */
-  readonly blocksSingleLabels: boolean
+  /** For reverse lookups of private addresses. */
+  readonly forwardsPrivateReverse: boolean | 'auto'
+  /** For names without a dot. `false` denies only addresses, and treats other types as `auto`. */
+  readonly forwardsSingleLabels: boolean | 'auto'
 }
 
 /** How names below a special-use suffix are answered. */
@@ -38,12 +42,13 @@ const NONEXISTENT: readonly string[] = [
 /** The reverse lookup name of ::1. */
 const LOOPBACK6 = `1.${'0.'.repeat(31)}ip6.arpa.`
 /**
- * Reverse zones of private (RFC 1918), link-local (RFC 3927, RFC 4291) and unique local (RFC 4193)
- * addresses.
+ * Reverse zones of private (RFC 1918), shared (RFC 7793), link-local (RFC 3927, RFC 4291) and
+ * unique local (RFC 4193) addresses.
  */
 const PRIVATE = [
   ...['10', '168.192', '254.169'].map((net) => `${net}.in-addr.arpa.`),
   ...Array.from({ length: 16 }, (_, i) => `${16 + i}.172.in-addr.arpa.`),
+  ...Array.from({ length: 64 }, (_, i) => `${64 + i}.100.in-addr.arpa.`),
   ...['c.f', 'd.f', '8.e.f', '9.e.f', 'a.e.f', 'b.e.f'].map((net) => `${net}.ip6.arpa.`),
 ]
 const DOMAINS = new SuffixTable([
@@ -63,6 +68,15 @@ const SOA_MAILBOX = parseName('nobody.invalid.')
 /** SOA serial, refresh, retry, expire and minimum for locally served zones (RFC 6303 §3). */
 const SOA_TIMES = concat([1, 3_600, 1_200, 604_800, TTL].map(u32))
 const IN_ADDR_LABELS = 6
+/** The types that a validating client asks of a top-level domain, which has no dot either. */
+const VALIDATION_TYPES: ReadonlySet<number> = new Set([
+  TYPE.DS,
+  TYPE.DNSKEY,
+  TYPE.NS,
+  TYPE.SOA,
+  TYPE.RRSIG,
+  TYPE.NSEC,
+])
 
 /** Returns the local answer for a special-use name, or undefined if the name may be forwarded. */
 export function answerSpecialUse(
@@ -72,14 +86,13 @@ export function answerSpecialUse(
   const { name, type } = question
   const match = DOMAINS.find(name)
   if (match === undefined) {
-    const isBlocked = settings.blocksSingleLabels && countLabels(name) === 1
-    const isAddress = type === TYPE.A || type === TYPE.AAAA
-    return isBlocked && isAddress ? negativeEntry(name, name.length - 1, RCODE.NXDOMAIN) : undefined
+    const isBlocked = settings.forwardsSingleLabels === false && isSingleLabel(name)
+    return isBlocked && isAddressType(type) ? denyPrivateQuestion(question) : undefined
   }
   const at = name.length - match.suffix.length
   switch (match.kind) {
     case 'private':
-      return settings.blocksPrivateReverse ? negativeEntry(name, at, RCODE.NXDOMAIN) : undefined
+      return settings.forwardsPrivateReverse === false ? denyPrivateQuestion(question) : undefined
     case 'none':
       return negativeEntry(name, at, RCODE.NXDOMAIN)
     case 'localhost':
@@ -100,7 +113,43 @@ export function answerSpecialUse(
  */
 export function isSpecialUse(name: Uint8Array, settings: SpecialUseSettings): boolean {
   const kind = DOMAINS.find(name)?.kind
-  return kind === 'private' ? settings.blocksPrivateReverse : kind !== undefined
+  return kind === 'private' ? settings.forwardsPrivateReverse === false : kind !== undefined
+}
+
+/** Returns true if the question would tell a public server about the site's hosts. */
+export function isPrivateQuestion(
+  name: Uint8Array,
+  type: number,
+  { forwardsSingleLabels, forwardsPrivateReverse }: SpecialUseSettings,
+): boolean {
+  if (isSingleLabel(name)) return forwardsSingleLabels !== true && !VALIDATION_TYPES.has(type)
+  if (forwardsPrivateReverse === true) return false
+  const match = DOMAINS.find(name)
+  if (match?.kind !== 'private') return false
+  // A validating client accepts the unsigned answers of a zone such as `10.in-addr.arpa` only
+  // after the public parent zone has proved that there is no DS record.
+  return type !== TYPE.DS || match.suffix.length < name.length
+}
+
+/** Returns the answer to a private question that no upstream server may get. */
+export function denyPrivateQuestion({ name, type }: ForwardQuestion): CacheEntry | undefined {
+  const zoneAt = name.length - (DOMAINS.find(name)?.suffix.length ?? 1)
+  // The label may be a top-level domain, for which NXDOMAIN would deny every name below it. Only
+  // address lookups get that code, which lets them go on to their next search domain.
+  const mayBeDomain = isSingleLabel(name) && !isAddressType(type)
+  return negativeEntry(name, zoneAt, mayBeDomain ? RCODE.NOERROR : RCODE.NXDOMAIN)
+}
+
+export function isPrivateReverseName(name: Uint8Array): boolean {
+  return DOMAINS.find(name)?.kind === 'private'
+}
+
+export function isSingleLabel(name: Uint8Array): boolean {
+  return name.length === (name[0] ?? 0) + 2
+}
+
+function isAddressType(type: number): boolean {
+  return type === TYPE.A || type === TYPE.AAAA
 }
 
 /** Returns the special-use domain, such as `local.`, in which a name always gets NXDOMAIN. */

@@ -30,7 +30,7 @@
  * time.
  */
 import type { Rng } from '../../../kernel/rng.ts'
-import { isInternalAddress } from './mixed-list.ts'
+import { isInternalAddress, isPrivateServer } from './private-servers.ts'
 import type { ForwardQuestion } from './question.ts'
 import type { UpstreamAddress } from './upstream-address.ts'
 import type { UpstreamFailure } from './upstream-failure.ts'
@@ -92,7 +92,12 @@ export class Upstream {
   /** Whether to trust this server's AD bit. */
   readonly isTrusted: boolean
   /** True if the address is outside the loopback, private and shared networks. */
-  readonly isPublic: boolean
+  readonly hasPublicAddress: boolean
+  /**
+   * True if the server may learn internal names. That holds for some public addresses too, and
+   * changes with the host's networks. See `isPrivateServer`.
+   */
+  isPrivate: boolean
   /** Identifies the server in cache entries. It is unique within a worker, and 0 until set. */
   id = 0
   /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
@@ -146,7 +151,8 @@ export class Upstream {
     this.address = address
     this.port = port
     this.isTrusted = isTrusted
-    this.isPublic = !isInternalAddress(address)
+    this.hasPublicAddress = !isInternalAddress(address)
+    this.isPrivate = isPrivateServer(address, [])
   }
 
   /**

@@ -15,7 +15,7 @@ import {
   type SimulatedUpstream,
 } from './simulated-site.ts'
 
-const TWO = { forward: [`${FIRST}:53`, `${SECOND}:53`] }
+const TWO = { forward: [`${FIRST}:53`, `${SECOND}:53`], forwardOrder: 'fastest' } as const
 const ORDERED = { ...TWO, forwardOrder: 'listed' } as const
 const SERVFAIL = 'rcode 2'
 const REFUSING = 'queries are refused or fail'

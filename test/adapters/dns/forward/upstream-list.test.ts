@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest'
 import { UpstreamList } from '../../../../src/adapters/dns/forward/upstream-list.ts'
 
-const server = (address: string) => ({ address, port: 53, tier: 0, isTrusted: false })
+const server = (address: string) => ({
+  address,
+  port: 53,
+  tier: 0,
+  isTrusted: false,
+  isPrivate: true,
+})
 
 test('an own address in any notation is skipped, or is a loop if the route has no other', () => {
   const list = new UpstreamList()

@@ -15,7 +15,7 @@ import {
 import { ForwardedDomains } from '../../../../src/core/dns/forward/forwarded-domains.ts'
 import { LoopProbe } from '../../../../src/core/dns/forward/loop-probe.ts'
 import { LocalZones } from '../../../../src/core/dns/forward/local-zones.ts'
-import { isSpecialUse } from '../../../../src/core/dns/forward/special-use-names.ts'
+import type { SpecialUseSettings } from '../../../../src/core/dns/forward/special-use-names.ts'
 import { ForwardRoutes } from '../../../../src/core/dns/forward/routes.ts'
 import { Upstream } from '../../../../src/core/dns/forward/upstream.ts'
 import { parseName } from '../../../../src/core/dns/name.ts'
@@ -25,13 +25,18 @@ import { DnsFixture, query, RESPONDER, type TestQueryOptions } from '../answer/f
 import { answerTo, nameIn, type AnswerParts } from './upstream-message.ts'
 
 export const LIMITS = { randomizesCase: true, ttlMax: 86_400, negativeTtlMax: 3_600 }
-export const RESERVED = { blocksPrivateReverse: false, blocksSingleLabels: false }
+export const RESERVED: SpecialUseSettings = {
+  forwardsPrivateReverse: true,
+  forwardsSingleLabels: true,
+}
 
 export interface ForwardFixtureOptions {
   readonly zones?: Readonly<Record<string, string>>
   readonly isTrusted?: boolean
   readonly reserved?: typeof RESERVED
   readonly hasDefault?: boolean
+  /** The addresses of the default route's servers. */
+  readonly servers?: readonly string[]
   readonly staleMs?: number
   readonly bytesMax?: number
   /** Whether to try the fast path first, as for exempt clients. */
@@ -84,11 +89,11 @@ export class ForwardFixture {
       upstreams: [upstream(address)],
     }))
     const defaults = hasDefault
-      ? [{ suffix: parseName('.'), upstreams: [upstream('192.0.2.53')] }]
+      ? [{ suffix: parseName('.'), upstreams: (options.servers ?? ['192.0.2.53']).map(upstream) }]
       : []
     const routes = new ForwardRoutes([...rules, ...defaults], {
       isLocal: (name) => own.has(name),
-      isReserved: (name) => isSpecialUse(name, reserved),
+      reserved,
     })
     this.forwarded = new ForwardedNames(routes, {
       cache: this.cache,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { ForwardFixture, RESERVED } from './forward-fixture.ts'
+import { ForwardFixture } from './forward-fixture.ts'
 
 const LOOPBACK6 = `1.${'0.'.repeat(31)}ip6.arpa.`
 const LONG_TAIL = '1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0'
@@ -46,7 +46,7 @@ test.each([
 })
 
 test('private reverse names and single labels are blocked only if configured', () => {
-  const reserved = { ...RESERVED, blocksPrivateReverse: true, blocksSingleLabels: true }
+  const reserved = { forwardsPrivateReverse: false, forwardsSingleLabels: false }
   const fixture = new ForwardFixture({ reserved })
   const names = ['1.0.0.10.in-addr.arpa.', '1.1.20.172.in-addr.arpa.', '1.1.168.192.in-addr.arpa.']
   for (const name of [...names, `${LONG_TAIL}.d.f.ip6.arpa.`]) {

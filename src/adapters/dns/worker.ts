@@ -22,7 +22,12 @@ import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
 import { TransferLimits } from '../../core/dns/transfer/limits.ts'
 import { UpdateGate } from '../../core/dns/update/update-gate.ts'
 import { TABLE_HEADER } from '../../core/dns/table/layout.ts'
-import { openTable, TableReadGuard, type TableMemory } from '../../core/dns/table/memory.ts'
+import {
+  markStaleIfOverdue,
+  openTable,
+  TableReadGuard,
+  type TableMemory,
+} from '../../core/dns/table/memory.ts'
 import { probeTcpPort } from './port-check.ts'
 import { QueryHandler } from './query-handler.ts'
 import type { DohServer, DohDeps } from './doh.ts'
@@ -170,6 +175,7 @@ class DnsWorker {
       this.#cookies.unixSeconds = Math.floor(Date.now() / 1_000)
       this.#callers?.tick(this.#cookies.unixSeconds)
       counters.set('alive_ms', performance.timeOrigin + performance.now())
+      markStaleIfOverdue(table, monotonicNow())
       this.#udp.reportLosses()
       this.#forwarding.updateGauges()
       counters.set('updates_waiting', this.updates.waiting)

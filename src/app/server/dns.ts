@@ -19,7 +19,12 @@ import { ZoneTable } from '../../core/dns/compile/zone-table.ts'
 import { Explainer } from '../../core/dns/explain/explainer.ts'
 import type { COMPLETENESS } from '../../core/dns/table/layout.ts'
 import { EMPTY_ANSWERS_BYTES, EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
-import { createTable, type TableMemory } from '../../core/dns/table/memory.ts'
+import {
+  createTable,
+  markCurrent,
+  markStale,
+  type TableMemory,
+} from '../../core/dns/table/memory.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock, EnginePorts, Telemetry } from '../../engine/ports.ts'
 import type { ZoneDelivery } from '../../engine/status/zone-faults.ts'
@@ -45,6 +50,8 @@ import { CallerKeeper } from './dns/caller-keeper.ts'
  * member may be missing services, so DNS must not answer NXDOMAIN for an unknown service.
  */
 const COMPLETENESS_CHECK_MS = millis(1_000)
+/** If the main thread makes no such check for this long, answers are marked as stale. */
+const CURRENT_FOR_MS = 4_000
 
 export interface DnsSubsystemOptions {
   readonly settings: Settings
@@ -69,6 +76,7 @@ export class DnsSubsystem {
   readonly network: HostNetwork
   readonly callers: CallerKeeper
   readonly #follower: NetworkFollower
+  readonly #memory: TableMemory
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
   readonly #savedZones: SavedZones
@@ -85,12 +93,15 @@ export class DnsSubsystem {
   #warming: 'no' | 'names' | undefined = 'no'
   #complete: keyof typeof COMPLETENESS = 'always'
   #hasLoadedZones = false
+  /** Until `trackCompleteness` is called, a member of a cluster has not heard its peers. */
+  #mayHaveOldData: () => boolean
 
   constructor(options: DnsSubsystemOptions) {
     const { settings, build, clock, telemetry, observeDelay, systemd } = options
     const path = resolve(settings.server.dataDir, 'name-usage')
     this.callers = new CallerKeeper({ ...options, path, settings: settings.dns })
-    const memory = makeTable(settings)
+    const memory = (this.#memory = makeTable(settings))
+    this.#mayHaveOldData = () => settings.cluster.etcd.length > 0
     this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
     const { aliases } = this.#aliases
     const network = (this.network = new HostNetwork(settings.server.listen))
@@ -206,11 +217,13 @@ export class DnsSubsystem {
    */
   async loadRegistry(load: () => Promise<void>, downtimeMs: number): Promise<void> {
     this.#table.setComplete('loading')
+    markStale(this.#memory)
     await this.publisher.compileDuring(load)
     this.#isLoaded = true
     // A quick restart has restored every name. SERVFAIL would end musl's search list for nothing.
     if (downtimeMs < this.#warmUpMs) this.#warming = 'names'
     this.#setComplete(this.#complete)
+    this.#updateStaleMark()
     void this.#warmUp()
   }
 
@@ -298,15 +311,26 @@ export class DnsSubsystem {
   /**
    * Periodically records in the DNS table whether this member knows all services. A member that
    * cannot reach its peers may be missing services, so it must not answer NXDOMAIN for an unknown
-   * one.
+   * one. The same check records whether answers get the mark "Stale Answer".
    */
-  trackCompleteness({ cluster, stalls }: Engine, clock: EngineClock): Disposable {
+  trackCompleteness(
+    { cluster, stalls }: Engine,
+    clock: EngineClock,
+    mayHaveOldData: () => boolean,
+  ): Disposable {
+    this.#mayHaveOldData = mayHaveOldData
     const check = (): void => {
       const inCluster = cluster?.state.may('speak_for_cluster') === false ? 'no' : 'untilPause'
       this.#setComplete(cluster === undefined ? 'always' : inCluster)
+      this.#updateStaleMark()
     }
     stalls.onStall(check)
     return clock.every(COMPLETENESS_CHECK_MS, check)
+  }
+
+  #updateStaleMark(): void {
+    if (!this.#isLoaded || this.#mayHaveOldData()) markStale(this.#memory)
+    else markCurrent(this.#memory, performance.now() + CURRENT_FOR_MS)
   }
 
   #setComplete(complete: keyof typeof COMPLETENESS): void {

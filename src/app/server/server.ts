@@ -182,7 +182,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
   cluster?.announce(http.listening)
   cluster?.watchReplica(condition, grpc)
   grpc.balance(http.cluster, condition)
-  const completenessCheck = dns.trackCompleteness(engine, clock)
+  const completenessCheck = dns.trackCompleteness(engine, clock, () => condition.read().isStale)
   const historyTrim = scheduleHistoryTrim(engine.history, clock)
   startCheck.start(() => inspectStartFiles(read, settings, engine), inspectZonesDirectory(settings))
   const healthRefresh = health.start()

@@ -99,6 +99,12 @@ export const TYPE = {
   KEYDATA: 65_533,
 } as const
 
+/**
+ * The type from the private range (RFC 6895 §3.1) that PowerDNS uses for an ALIAS. A query of this
+ * type returns the ALIAS's target, so that `cairn service watch` can read that service's weights.
+ */
+export const ALIAS_QUERY_TYPE = 65_401
+
 /** Types of stored sets that no message carries. The codes exceed 16 bits, unlike any query's. */
 export const PSEUDO_TYPE = {
   /** The one value names the service whose addresses the name has. */

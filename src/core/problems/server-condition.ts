@@ -25,6 +25,8 @@ export interface ConditionFacts {
   readonly isCatchingUp: boolean
   readonly isOutdated: boolean
   readonly hasMajority: boolean
+  /** True if the member is `partial` or `unfit`, or has just begun to hear no majority. */
+  readonly mayMissChanges: boolean
   readonly canWrite: boolean
   /** The error that registrations get while the DNS table is full. */
   readonly tableError: string | undefined
@@ -67,6 +69,8 @@ export interface ServerCondition {
   readonly faults: readonly ServerFault[]
   readonly needs: readonly ServerProblem[]
   readonly isOutdated: boolean
+  /** True if another server may have newer data. DNS answers then have the mark "Stale Answer". */
+  readonly isStale: boolean
   /** True if a known problem makes the server refuse requests. */
   readonly explainsRefusals: boolean
   /** True if the server may be given the clients of others. */
@@ -99,6 +103,7 @@ export function assessCondition(facts: ConditionFacts): ServerCondition {
     faults: [...faults, ...findZoneFileFaults(facts.zones)],
     needs,
     isOutdated,
+    isStale: isStale(facts),
     explainsRefusals: reasons.length + facts.fullFiles.length > 0 || !facts.canWrite,
     takesClients: phase === 'serving' && !isOutdated,
     floatingPriority: floatingPriority({
@@ -112,6 +117,13 @@ export function assessCondition(facts: ConditionFacts): ServerCondition {
     clientTargets: isStopping || isOutdated ? fit.map(({ address }) => address) : [],
     lostMajority: isOutnumbered ? lost.map(({ address }) => address) : [],
   }
+}
+
+/** Follows a change on its way: from the peers or from etcd, into the registry, and into DNS. */
+function isStale(facts: ConditionFacts): boolean {
+  const missesPeers = !facts.hasMajority || facts.isCatchingUp || facts.mayMissChanges
+  const missesStore = !facts.canWrite || facts.isOutdated
+  return missesPeers || missesStore || facts.tableError !== undefined
 }
 
 function assessReadiness(facts: ConditionFacts): Pick<ServerCondition, 'reasons' | 'faults'> {

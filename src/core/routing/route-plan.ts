@@ -228,6 +228,15 @@ export function partOf<Item extends Routable>(
   return index < 0 ? route.split.length : index
 }
 
+/** Parts with 0% remain only if no other part is healthy, and then plain weights apply. */
+export function usesPercents<Item extends Routable>(
+  items: readonly Item[],
+  plan: RoutePlan<Item>,
+): boolean {
+  const percents = percentsOf(plan.route)
+  return !percents.includes(0) || items.every((item) => percents[partOf(item, plan)] !== 0)
+}
+
 /**
  * Returns weights under which each part of a split has its percentage of the total. A part that has
  * no instance in the list leaves its share to the others, in proportion to their percentages.
@@ -239,8 +248,7 @@ function splitWeights<Item extends Routable>(
   const percents = percentsOf(plan.route)
   const parts = items.map((item) => partOf(item, plan))
   const weights = items.map(({ weight }) => weight)
-  // Parts with 0% remain only if no other part is healthy, and then plain weights apply.
-  if (parts.some((part) => percents[part] === 0)) return weights
+  if (!usesPercents(items, plan)) return weights
   const sums = sumByPart(parts, weights, percents.length)
   return parts.map((part, i) => ((weights[i] ?? 0) * (percents[part] ?? 0)) / (sums[part] ?? 1))
 }

@@ -4,6 +4,7 @@ import {
   type ServerCondition,
   type ServerPhase,
 } from '../../core/problems/server-condition.ts'
+import { CUT_OFF_MS } from '../../core/cluster/timing.ts'
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import type { StatusPorts } from './ports.ts'
 
@@ -38,6 +39,7 @@ export class ConditionReader {
       isCatchingUp: engine.cluster?.distro.isReady === false,
       isOutdated: cluster.isReplicaBlocked(),
       hasMajority: engine.cluster?.state.may('speak_for_cluster') !== false,
+      mayMissChanges: engine.cluster !== undefined && mayMissChanges(engine.cluster),
       canWrite: cluster.store()?.isReachable !== false,
       fullFiles: storage.fullFiles(),
       zones: dns.zones(),
@@ -50,4 +52,16 @@ export class ConditionReader {
   get isSettled(): boolean {
     return this.read().takesClients && this.#ports.engine.cluster?.distro.isSettled !== false
   }
+}
+
+/**
+ * A member enters the state `minority` only after 10 s of silence. A proxy must leave it sooner,
+ * because a release through the other members ends in less time.
+ */
+function mayMissChanges({
+  state,
+  membership,
+}: NonNullable<StatusPorts['engine']['cluster']>): boolean {
+  const isSilent = membership.majoritySilentMs > CUT_OFF_MS
+  return isSilent || !state.may('vouch_for_records') || !state.may('own_services')
 }

@@ -5,6 +5,7 @@ import type {
   ServiceFacts,
   TlsMode,
 } from '../../core/problems/facts.ts'
+import type { MemberAction } from '../../core/cluster/member-state.ts'
 import type { MemberView } from '../../core/cluster/members.ts'
 import type { RaftView, StoreStatus, WriteSize } from '../../core/cluster/raft-status.ts'
 import type { ConditionFacts, KnownMember } from '../../core/problems/server-condition.ts'
@@ -122,10 +123,11 @@ interface WebhookFacts {
 
 interface MemberFacts {
   readonly distro: { readonly isReady: boolean; readonly isSettled: boolean }
-  readonly state: { may(action: 'speak_for_cluster'): boolean }
+  readonly state: { may(action: MemberAction): boolean }
   readonly membership: {
     readonly members: readonly MemberView[]
     readonly unfit: readonly string[]
+    readonly majoritySilentMs: number
     readonly splitOff: readonly { readonly member: string }[]
   }
   readonly queries: Pick<ClusterQueries, 'self' | 'handle' | 'query'>

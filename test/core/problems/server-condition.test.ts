@@ -25,6 +25,7 @@ function assess(changes: Partial<ConditionFacts> = {}) {
     isCatchingUp: false,
     isOutdated: false,
     hasMajority: true,
+    mayMissChanges: false,
     canWrite: true,
     tableError: undefined,
     fullFiles: [],
@@ -96,4 +97,18 @@ test.each([
   const members = membersOf(states)
   expect(assess({ members }).lostMajority).toHaveLength(count)
   expect(assess({ members, isCatchingUp: true }).lostMajority).toEqual([])
+})
+
+test.each<[Partial<ConditionFacts>, boolean]>([
+  [{}, false],
+  [{ members: membersOf('++-') }, false],
+  [{ phase: 'stopping' }, false],
+  [{ hasMajority: false }, true],
+  [{ isCatchingUp: true }, true],
+  [{ mayMissChanges: true }, true],
+  [{ canWrite: false }, true],
+  [{ isOutdated: true }, true],
+  [{ tableError: 'the DNS table is full' }, true],
+])('with %j, the answers are stale: %s', (changes, isStale) => {
+  expect(assess(changes).isStale).toBe(isStale)
 })

@@ -22,6 +22,7 @@ function withSilentPeer(silentMs: number): Facts {
     membership: {
       members: [{ name: 'b' as MemberName, state: 'alive', silentMs }],
       unfit: [],
+      majoritySilentMs: 0,
       splitOff: [],
     },
   })

@@ -64,7 +64,7 @@ export function asMember(
       cluster: {
         distro: { isReady: true, isSettled: true },
         state: { may: () => true },
-        membership: { members: [], unfit: [], splitOff: [] },
+        membership: { members: [], unfit: [], majoritySilentMs: 0, splitOff: [] },
         queries: {
           self: 'a' as MemberName,
           handle: () => undefined,

@@ -104,15 +104,18 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   member_down: peer({ state: 'DOWN' }),
   servers_cut: {
     ...asMember({
-      membership: { members: [], unfit: [], splitOff: [{ member: 'c' }] },
+      membership: { members: [], unfit: [], majoritySilentMs: 0, splitOff: [{ member: 'c' }] },
     }),
     ...peer({ state: 'DOWN' }),
   },
-  member_unfit: asMember({ membership: { members: [], unfit: ['c'], splitOff: [] } }),
+  member_unfit: asMember({
+    membership: { members: [], unfit: ['c'], majoritySilentMs: 0, splitOff: [] },
+  }),
   peer_lost: asMember({
     membership: {
       members: [{ name: 'b' as MemberName, state: 'alive', silentMs: MONTH }],
       unfit: [],
+      majoritySilentMs: 0,
       splitOff: [],
     },
   }),

@@ -52,7 +52,7 @@ export async function queryDns(
     const exchange = transport === 'udp' ? exchangeUdp : exchangeTcp
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     const { header, answers, additionals } = await exchange(server, query, signal)
-    const isStale = additionals.some(({ rdata = [] }) => rdata.some(isStaleOption))
+    const isStale = hasStaleMark({ additionals })
     const [rcode = `RCODE${header.rcode}`] =
       Object.entries(Packet.RCODE).find(([, code]) => code === header.rcode) ?? []
     const types = new Set<number>([Packet.TYPE[type], Packet.TYPE.CNAME])
@@ -72,6 +72,10 @@ export function hasRecords({ records }: DnsResponse): boolean {
 /** Names an unsuccessful response, such as `NXDOMAIN` or `no records`. */
 export function describeResponse({ rcode }: DnsResponse): string {
   return rcode === 'NOERROR' ? 'no records' : (rcode ?? 'no response')
+}
+
+export function hasStaleMark({ additionals }: Pick<Packet, 'additionals'>): boolean {
+  return additionals.some(({ rdata = [] }) => rdata.some(isStaleOption))
 }
 
 function isStaleOption(option: EdnsOption): boolean {

@@ -145,7 +145,8 @@ async function checkCache(resolver: DnsAddress, setup: DnsSetup): Promise<readon
     return [ok('cache', `${subject} respects the TTL of ${ttl} s; weights were not checked`)]
   }
   await sleep(EXPIRY_MS)
-  if ((await queryDns(resolver, query)).isStale) {
+  // A resolver may only be passing on the mark of a member whose data may be old.
+  if ((await queryDns(resolver, query)).isStale && !(await queryDns(server, query)).isStale) {
     const advice = 'Disable use-stale-cache in dnsmasq, or serve-expired in Unbound.'
     return [fail('cache', `${subject} returns stale answers for ${query.name}`, advice)]
   }

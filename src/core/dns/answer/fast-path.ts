@@ -8,9 +8,9 @@ import {
   NODE,
   REGISTRY_FLAGS,
 } from '../table/layout.ts'
-import type { TableMemory } from '../table/memory.ts'
+import { isStale, type TableMemory } from '../table/memory.ts'
 import { NameFinder } from '../table/name-index.ts'
-import { isZoneCutType, RCODE, TYPE } from '../protocol.ts'
+import { EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
 import { ViewMatcher } from '../locality/views.ts'
 import { ClientSubnet } from '../locality/client-subnet.ts'
 import type { DnsClient } from '../message/client.ts'
@@ -38,9 +38,8 @@ const AD = 0x0020
 const CD = 0x0010
 /** Length of an EDE option without extra text (RFC 8914). */
 const EDE_BYTES = 6
-/** Header of an EDE option: option code 15, length 2. The info code, 29 (Synthesized), follows. */
+/** Header of an EDE option: option code 15, length 2. The info code follows. */
 const EDE_OPTION = 0x000f_0002
-const EDE_SYNTHESIZED = 29
 /**
  * Number of bytes past the end of the message that may be overwritten, because records are copied
  * in 32-bit words.
@@ -320,13 +319,20 @@ export class FastPath {
     packet.setUint8(to, 0)
     packet.setInt32(to + 1, (TYPE.OPT << 16) | this.#udpSize)
     packet.setInt32(to + 5, wantsDnssec ? 0x8000 : 0)
+    const ede = this.#chooseEde()
     // The EDE is optional and must never displace a record (RFC 8914 §3).
-    const hasEde = this.summary.isFailOpen && at + EDE_BYTES <= limit
+    const hasEde = ede !== EDE.NONE && at + EDE_BYTES <= limit
     packet.setUint16(to + 9, hasEde ? EDE_BYTES : 0)
     if (!hasEde) return at + OPT_BYTES
     packet.setInt32(to + OPT_BYTES, EDE_OPTION)
-    packet.setUint16(to + OPT_BYTES + 4, EDE_SYNTHESIZED)
+    packet.setUint16(to + OPT_BYTES + 4, ede)
     return at + OPT_BYTES + EDE_BYTES
+  }
+
+  #chooseEde(): number {
+    const { isForwarded, isFailOpen } = this.summary
+    if (!isForwarded && isStale(this.#table)) return EDE.STALE_ANSWER
+    return isFailOpen ? EDE.SYNTHESIZED : EDE.NONE
   }
 }
 

@@ -209,7 +209,7 @@ export class FastService {
     let additionals = 0
     for (let i = 0; i < answers; i++) {
       const record = block + table.getInt32(offsets + (picked[i] ?? 0) * 4, true)
-      const octets = table.getInt32(record + SRV.ADDRESS_BYTES, true)
+      const octets = table.getUint8(record + SRV.ADDRESS_BYTES)
       const at = target
       target += 2 + table.getInt32(record + SRV.RECORD_BYTES, true)
       // Compression pointers reach only the first 16 KiB (RFC 1035 §4.1.4).

@@ -52,7 +52,7 @@ export class MongoAnswer {
    */
   writeSeed(block: number, record: number, owner: number): boolean {
     const { table, message, key } = this.#deps
-    if (table.getInt32(record + SRV.ADDRESS_BYTES, true) === 0) return false
+    if (table.getUint8(record + SRV.ADDRESS_BYTES) === 0) return false
     const target = record + SRV.RECORD + TARGET_OFFSET
     const labelBytes = 1 + table.getUint8(target)
     let end = PREFIX.length

@@ -1,4 +1,4 @@
-import { PSEUDO_TYPE, EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
+import { ALIAS_QUERY_TYPE, PSEUDO_TYPE, EDE, isZoneCutType, RCODE, TYPE } from '../protocol.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
 import type { LocalZones } from '../forward/local-zones.ts'
@@ -264,11 +264,10 @@ export class Resolver {
       default:
         if (hop === 0) this.isAuthoritative = true
         if (!this.#lookup.isNode(block)) return this.#resolveService(apex, type, owner, length)
-        if (
-          this.#lookup.hasFlag(block, BLOCK_FLAG.ALIAS) &&
-          (type === TYPE.A || type === TYPE.AAAA)
-        )
-          return this.#resolveAlias(query, owner, length)
+        if (this.#lookup.hasFlag(block, BLOCK_FLAG.ALIAS)) {
+          if (type === TYPE.A || type === TYPE.AAAA) return this.#resolveAlias(query, owner, length)
+          if (type === ALIAS_QUERY_TYPE) return this.#writeAliasTarget(query, owner, length)
+        }
         return this.#resolveNode(block, type, owner, length)
     }
   }
@@ -402,6 +401,25 @@ export class Resolver {
     }
     // The zone's own negative TTL may be hours, but the service can return at once.
     if (this.#message.authorities > 0) this.#clearNegativeTtl(start)
+    return 0
+  }
+
+  /** Answers with the name of an ALIAS's target, if the client's views let it see that name. */
+  #writeAliasTarget(query: DnsQuery, owner: number, length: number): number {
+    const message = this.#message
+    const { apex, block } = this.#lookup
+    const record = this.#nodes.recordsOf(block, this.#nodes.findSet(block, PSEUDO_TYPE.ALIAS))
+    const targetLength = this.#table.getUint16(record + RDLENGTH_OFFSET)
+    this.#lookUpAlias(query, block)
+    const { result } = this.#lookup
+    if (result === LOOKUP_RESULT.NOT_READY) return this.#failNotReady()
+    if (result !== LOOKUP_RESULT.NAME) this.#nodes.writeNegative(apex, owner, length)
+    else if (message.freeBytes < RDATA_OFFSET + targetLength) message.isTruncated = true
+    else {
+      message.beginRecord(owner, ALIAS_QUERY_TYPE, 0, targetLength)
+      message.copy(this.#table, record + RDATA_OFFSET, targetLength)
+      message.answers++
+    }
     return 0
   }
 

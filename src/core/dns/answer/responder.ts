@@ -5,7 +5,7 @@ import { COOKIE_STATUS } from '../cookie/cookies.ts'
 import { latin1 } from '../name.ts'
 import { CLASS, EDE, OPCODE, RCODE, TYPE } from '../protocol.ts'
 import type { EmptyAnswers } from '../table/empty-answers.ts'
-import type { TableMemory } from '../table/memory.ts'
+import { isStale, type TableMemory } from '../table/memory.ts'
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import type { ForwardedNames } from '../forward/forwarded-names.ts'
 import { LocalZones } from '../forward/local-zones.ts'
@@ -136,6 +136,7 @@ export class Responder {
   readonly lookup: NameLookup
   #isTransfer = false
   readonly #rrlResponse = { rcode: 0, answers: 0, length: 0, isExactName: true, zone: 0 }
+  readonly #table: DataView
   readonly #access: TransferAccess
   readonly #settings: ResponderSettings
   readonly #opt: OptWriter
@@ -156,6 +157,7 @@ export class Responder {
     forwarded?: ForwardedNames,
   ) {
     this.#settings = settings
+    this.#table = memory.view
     this.#forwarded = forwarded
     const { access, now } = settings.transfer ?? { access: NO_TRANSFER_ACCESS, now: () => 0 }
     this.#access = access
@@ -457,10 +459,8 @@ export class Responder {
     this.isFailOpen = ede === EDE.SYNTHESIZED
     this.#rrlResponse.answers = message.answers
     message.limit += this.#opt.reserve(query, client)
-    // After a SERVFAIL with an EDE, systemd-resolved ≥ 256 tries no other server, and after "not
-    // ready" it retries the same one 24 times, even over TCP. `_why` reports the reason instead.
-    const sentEde = rcode === RCODE.SERVFAIL ? EDE.NONE : ede
-    if (query.hasOpt) this.#opt.write(message, query, client, rcode, sentEde)
+    if (query.hasOpt)
+      this.#opt.write(message, query, client, rcode, this.#chooseSentEde(isAuthoritative))
     const { view, start } = message
     const flags = QR | (query.flags & (OPCODE_BITS | RD)) | (rcode & 15) | this.#recursionFlags()
     view.setUint16(start, query.id)
@@ -469,6 +469,14 @@ export class Responder {
     view.setUint16(start + 6, message.answers)
     view.setUint16(start + 8, message.authorities)
     view.setUint16(start + 10, message.additionals)
+  }
+
+  #chooseSentEde(isAuthoritative: boolean): number {
+    // After a SERVFAIL with an EDE, systemd-resolved ≥ 256 tries no other server, and after "not
+    // ready" it retries the same one 24 times, even over TCP. `_why` reports the reason instead.
+    if (this.rcode === RCODE.SERVFAIL) return EDE.NONE
+    // Clients act on this mark by asking another member, so it replaces any explanation.
+    return isAuthoritative && isStale(this.#table) ? EDE.STALE_ANSWER : this.ede
   }
 
   /** Returns RA if the client may recurse, plus CD and AD for forwarded answers (RFC 4035 §3.2). */

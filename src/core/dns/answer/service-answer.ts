@@ -8,6 +8,7 @@ import type { SectionSelector } from '../selection/section-selector.ts'
 import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/message-writer.ts'
 import { SAMPLE_ENTRIES_MAX, type WeightedSampler } from '../selection/weighted-sampler.ts'
 import { findSrvGroup, isFilteredByToken } from '../selection/sections.ts'
+import { SiteWeights } from '../selection/site-weights.ts'
 import type { Selectors } from '../selection/selectors.ts'
 import { hasCnames } from '../selection/cnames.ts'
 import { CnameAnswer } from './cname-answer.ts'
@@ -21,6 +22,7 @@ const SRV_BYTES_MIN: number = RECORD_OVERHEAD + 6 + 3
 const REMOTE_PRIORITY = 10
 /** Offset of the priority field within an SRV record. */
 const PRIORITY_OFFSET = RECORD_OVERHEAD
+const WEIGHT_OFFSET = PRIORITY_OFFSET + 2
 
 export interface ServiceAnswerDeps {
   readonly table: DataView
@@ -59,6 +61,7 @@ export class ServiceAnswer {
   /** Indexes of the picked SRV records, with those of the client's cluster first. */
   readonly #ranked = new Int32Array(SAMPLE_ENTRIES_MAX)
   readonly #choice: SectionSelection
+  readonly #siteWeights: SiteWeights
   #generation = 0
 
   constructor(deps: ServiceAnswerDeps) {
@@ -66,6 +69,7 @@ export class ServiceAnswer {
     this.#cnames = new CnameAnswer(deps)
     this.#mongo = new MongoAnswer(deps)
     this.#choice = deps.chooser.choice
+    this.#siteWeights = new SiteWeights(deps.table, deps.sampler, this.#choice)
   }
 
   /** True if the last answer, even an empty one, was chosen for the client's own cluster. */
@@ -169,9 +173,12 @@ export class ServiceAnswer {
     const capacity = Math.floor(message.freeBytes / SRV_BYTES_MIN) + 1
     const desired = Math.min(selectors.answers === 1 ? 1 : size, capacity)
     const isRanked = this.#choice.scope === LOCALITY_SCOPE.LOCAL && this.#choice.local > 0
-    const localCount = isRanked ? this.#pickLocalFirst(block, weightSums, size, desired) : desired
+    const isReweighted = isRanked && this.#siteWeights.areNeeded()
     const picked = isRanked ? this.#ranked : sampler.picked
-    if (!isRanked) sampler.pick(table, weightSums, size, desired)
+    let localCount = desired
+    if (isReweighted) localCount = this.#siteWeights.pick(weightSums, size, desired, picked)
+    else if (isRanked) localCount = this.#pickLocalFirst(block, weightSums, size, desired)
+    else sampler.pick(table, weightSums, size, desired)
     const start = message.at
     const isSeedList = this.#mongo.isSeedQuery(block)
     let written = 0
@@ -182,6 +189,10 @@ export class ServiceAnswer {
       if (message.at === at) break
       if (written >= localCount) {
         message.view.setUint16(message.start + at + PRIORITY_OFFSET, REMOTE_PRIORITY)
+      }
+      if (isReweighted) {
+        const weight = this.#siteWeights.srvWeightOf(picked[written] ?? 0)
+        message.view.setUint16(message.start + at + WEIGHT_OFFSET, weight)
       }
     }
     this.#setEde(table.getInt32(section + SECTION.FLAGS, true))
@@ -276,7 +287,7 @@ export class ServiceAnswer {
       // port.
       const target = at + RECORD_OVERHEAD + 6
       at += 2 + table.getInt32(record + SRV.RECORD_BYTES, true)
-      const octets = table.getInt32(record + SRV.ADDRESS_BYTES, true)
+      const octets = table.getUint8(record + SRV.ADDRESS_BYTES)
       if (octets === 0 || target > POINTER_MAX) continue
       const host = table.getInt32(record + SRV.HOST, true)
       if (this.#hostGenerations[host] === this.#generation) continue

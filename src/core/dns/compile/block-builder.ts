@@ -64,6 +64,10 @@ export class BlockBuilder {
     this.#bytes.set(bytes, at)
   }
 
+  setU8(at: number, value: number): void {
+    this.#view.setUint8(at, value)
+  }
+
   /** Writes a 16-bit integer in network byte order, for DNS record fields. */
   setU16(at: number, value: number): void {
     this.#view.setUint16(at, value)

@@ -37,8 +37,10 @@ import { buildMongoOptions } from './mongodb-options.ts'
 import {
   applySplit,
   lacksRoles,
+  partOf,
   planServiceRoute,
   routedInstances,
+  usesPercents,
   type RoutePlan,
 } from '../../routing/route-plan.ts'
 import { buildRoutingNotes } from './routing-notes.ts'
@@ -256,6 +258,7 @@ function buildSection(
     (candidates.includesClosed ? SECTION_FLAG.INCLUDES_CLOSED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
     SIDE_FLAGS[side] |
+    (isSplit ? SECTION_FLAG.SPLIT : 0) |
     (isSplit || isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |
     (isSplit || isUneven(v6) ? SECTION_FLAG.AAAA_UNEQUAL : 0)
   builder.setInt32(at + SECTION.FLAGS, flags)
@@ -272,7 +275,8 @@ function buildSection(
   }
   if (!isSplit) return buildSrvs(builder, at, candidates.chosen, options)
   const targets = candidates.chosen.filter(({ ip }) => isPublishableHost(ip))
-  buildSrvs(builder, at, applySplit(targets, plan), options)
+  const findPart = usesPercents(targets, plan) ? (item: Instance) => partOf(item, plan) : undefined
+  buildSrvs(builder, at, applySplit(targets, plan), options, findPart)
   return candidates.chosen.length - targets.length
 }
 

@@ -1,10 +1,12 @@
 import type { ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
+import { instanceStatusOf, isHealthy } from '../../routing/instance-status.ts'
 import { CLASS, TYPE } from '../protocol.ts'
 import { SECTION, SRV } from '../table/layout.ts'
+import { srvScale, srvWeight } from '../table/srv-weights.ts'
 import { ipv4ToNumber, isPublishableHost, parseNonIPv4Host } from './address.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { mergeTargets, srvScale, srvWeight, type SrvTarget } from './record-targets.ts'
+import { mergeTargets, type SrvTarget } from './record-targets.ts'
 import { buildSrvGroups, fillSrvTable, reserveSrvTable, type SrvRow } from './srv-groups.ts'
 
 /** SRV priority of failover instances in another data centre. */
@@ -30,13 +32,15 @@ export interface SrvOptions {
 
 /**
  * Writes the SRV records for the `chosen` instances of a service or of one of its clusters. Returns
- * the number of instances skipped because their host is not a valid SRV target.
+ * the number of instances skipped because their host is not a valid SRV target. `partOf` returns an
+ * instance's part of the split.
  */
 export function buildSrvs(
   builder: BlockBuilder,
   section: number,
   chosen: readonly Instance[],
   options: SrvOptions,
+  partOf?: (instance: Instance) => number,
 ): number {
   const targets = chosen.every(isPublishable) ? chosen : chosen.filter(isPublishable)
   const merged = mergeTargets(targets)
@@ -49,6 +53,8 @@ export function buildSrvs(
     const record = buildSrv(builder, instance, srvWeight(weight, scale), options)
     builder.setInt32(record + SRV.HOST, hostIndex)
     builder.setInt32(record + SRV.SECTION, sectionOf(instance, options))
+    if (!isHealthy(instanceStatusOf(instance))) builder.setU8(record + SRV.IS_UNHEALTHY, 1)
+    if (partOf !== undefined) builder.setU16(record + SRV.PART, partOf(instance))
     rows.push({ instance, record, weight })
   }
   builder.setInt32(section + SECTION.SRV_COUNT, rows.length)
@@ -115,7 +121,7 @@ function pushTarget(builder: BlockBuilder, at: number, host: string, apex: Uint8
   if (parsed === undefined) builder.pushIPv4Label(host)
   else builder.pushText(parsed.label)
   builder.pushBytes(apex)
-  builder.setInt32(at + SRV.ADDRESS_BYTES, parsed === undefined ? 4 : 16)
+  builder.setU8(at + SRV.ADDRESS_BYTES, parsed === undefined ? 4 : 16)
   if (parsed === undefined) builder.setU32(at + SRV.ADDRESS, v4)
   else builder.setBytes(at + SRV.ADDRESS, parsed.octets)
 }

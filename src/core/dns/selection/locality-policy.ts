@@ -48,6 +48,7 @@ export class LocalityPolicy {
     choice.local = findSection(this.#table, block, label, 0, label.length)
     const section = block + SERVICE.SECTIONS + choice.local * SECTION.SIZE
     if (mode === LOCALITY.ONLY) {
+      choice.localShare = 1
       const hasRecords = choice.local >= 0 && this.#hasRecords(section, countField, true)
       choice.scope = hasRecords ? LOCALITY_SCOPE.LOCAL : LOCALITY_SCOPE.NONE
       choice.section = hasRecords ? section : 0
@@ -55,13 +56,15 @@ export class LocalityPolicy {
     }
     // A mixed service without `dns.cname` prefers remote addresses to a local host name.
     const mayUseCname = hasCnames(this.#table, block + SERVICE.SECTIONS)
-    const useLocal =
-      choice.local >= 0 &&
-      this.#hasRecords(section, countField, mayUseCname) &&
-      this.#canServe(section, mode === LOCALITY.SPILL)
+    const hasRecords = choice.local >= 0 && this.#hasRecords(section, countField, mayUseCname)
+    choice.localShare = hasRecords ? this.#shareOf(section, mode === LOCALITY.SPILL) : 0
+    // An SRV answer expresses a partial share in its weights. If its priorities were drawn, every
+    // proxy's list would change from one answer to the next.
+    const isSrv = countField === SECTION.SRV_COUNT
+    const useLocal = choice.localShare > 0 && (isSrv || this.#draws(choice.localShare))
     choice.scope = useLocal ? LOCALITY_SCOPE.LOCAL : LOCALITY_SCOPE.BEYOND
     // SRV answers keep all clusters and prefer the local one by priority.
-    if (useLocal && countField !== SECTION.SRV_COUNT) choice.section = section
+    if (useLocal && !isSrv) choice.section = section
   }
 
   /** Returns true if the cluster has records of the queried type, or a CNAME in their place. */
@@ -73,14 +76,20 @@ export class LocalityPolicy {
   }
 
   /**
-   * Returns true if the cluster is above its protect threshold. If `maySpill`, a partly healthy
-   * cluster is accepted only with a probability proportional to its healthy weight.
+   * Returns the fraction of queries that the cluster serves: none at or below its protect
+   * threshold, and otherwise all. If `maySpill`, a partly healthy cluster serves a fraction that is
+   * proportional to its healthy weight.
    */
-  #canServe(section: number, maySpill: boolean): boolean {
+  #shareOf(section: number, maySpill: boolean): number {
     const table = this.#table
-    if (table.getInt32(section + SECTION.FLAGS, true) & SECTION_FLAG.PROTECTED) return false
-    const share = table.getFloat64(section + SECTION.CAPACITY, true) * OVERPROVISIONING
-    if (!maySpill || share >= 1) return true
+    if (table.getInt32(section + SECTION.FLAGS, true) & SECTION_FLAG.PROTECTED) return 0
+    if (!maySpill) return 1
+    return Math.min(1, table.getFloat64(section + SECTION.CAPACITY, true) * OVERPROVISIONING)
+  }
+
+  /** Returns true with the probability `share`. */
+  #draws(share: number): boolean {
+    if (share >= 1) return true
     if (this.#random < 0) this.#random = this.#rng.f64()
     return this.#random < share
   }

@@ -31,6 +31,11 @@ export class SectionSelection {
    * locality applies.
    */
   local = -1
+  /**
+   * The fraction of address queries that the client's cluster serves. It is below 1 only while the
+   * mode `spill` moves traffic away. Valid only if the scope is `LOCAL`.
+   */
+  localShare = 1
   /** The client's cluster, as an index into `ClientLocator.labels`, or −1 if it is unknown. */
   cluster = -1
 }

@@ -52,6 +52,14 @@ export const TABLE_HEADER = {
    * the public namespace.
    */
   NS_TAKEN: 32,
+  /** 1 while this server's data may be old, which its answers then say (RFC 8914 §4.4). */
+  STALE: 36,
+  /**
+   * The time at which the workers set `STALE` themselves, as the low 32 bits of the process's
+   * monotonic ms, or 0 for never. The main thread keeps postponing it. A main thread that has
+   * stalled applies no changes, and could not set the flag either.
+   */
+  CURRENT_UNTIL: 40,
   /**
    * Start of the reader slots, one per worker, 64 bytes apart so that workers do not share a cache
    * line.
@@ -328,6 +336,8 @@ export const SECTION_FLAG = {
   FAILOVER_ONLY: 32,
   /** Set with `PROTECTED` if closed instances are returned too. */
   INCLUDES_CLOSED: 64,
+  /** The weights are those of a split. */
+  SPLIT: 128,
 } as const
 
 /**
@@ -342,8 +352,12 @@ export const SRV = {
   HOST: 0,
   /** Index of the section of the instance's cluster. */
   SECTION: 4,
-  /** Length of the target's address: 4, 16, or 0 for a hostname. */
+  /** Length of the target's address: 4, 16, or 0 for a hostname (uint8). */
   ADDRESS_BYTES: 8,
+  /** 1 if the instance is returned although it is unhealthy (uint8). */
+  IS_UNHEALTHY: 9,
+  /** The instance's part of the split, or 0 if no percentages apply (big-endian uint16). */
+  PART: 10,
   RECORD_BYTES: 12,
   ADDRESS: 16,
   RECORD: 32,

@@ -44,6 +44,28 @@ export function openTable(buffer: SharedArrayBuffer): TableMemory {
   }
 }
 
+/** Returns true if the table's data may be older than that of other servers. */
+export function isStale(table: DataView): boolean {
+  return table.getInt32(TABLE_HEADER.STALE, true) !== 0
+}
+
+/** Declares the data current until the monotonic time `until`. */
+export function markCurrent({ words }: TableMemory, until: number): void {
+  Atomics.store(words, TABLE_HEADER.CURRENT_UNTIL >> 2, until | 0 || 1)
+  Atomics.store(words, TABLE_HEADER.STALE >> 2, 0)
+}
+
+export function markStale({ words }: TableMemory): void {
+  Atomics.store(words, TABLE_HEADER.STALE >> 2, 1)
+}
+
+/** Marks the data as stale if the time given to `markCurrent` has passed. */
+export function markStaleIfOverdue(memory: TableMemory, now: number): void {
+  const until = Atomics.load(memory.words, TABLE_HEADER.CURRENT_UNTIL >> 2)
+  // The 32-bit time wraps around after 49 days, so compare the difference.
+  if (until !== 0 && ((until - (now | 0)) | 0) <= 0) markStale(memory)
+}
+
 /**
  * Prevents memory in the shared DNS table from being reused while a worker reads it. Call `enter`
  * before the first read of a batch of queries and `leave` after the last. The constructor clears

@@ -8,7 +8,9 @@ import { encryptBackup, type BackupChunks } from './encryption.ts'
 import { withFiles } from './settings-files.ts'
 import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { parseBackupLine, type BackupEntry } from '../../core/store/backup-lines.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
+
+const NO_SPACE_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
 
 export interface BackupWriteResult {
   readonly bytes: number
@@ -67,6 +69,9 @@ export async function writeBackup(
     return { bytes: (await file.stat()).size, lines, isEncrypted: recipients.length > 0 }
   } catch (error) {
     await inDirectory(removeTemp)
+    // The error of a write has no path. Callers still need its code.
+    if (error instanceof Error && NO_SPACE_CODES.has(systemErrorCode(error)))
+      error.message = `${path}: ${error.message}`
     throw error
   }
 }

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import {
   ADDRESS,
   ADDRESS_2,
@@ -10,6 +10,7 @@ import {
 } from '../../support/machine.ts'
 import { hasProgram, hasServer, UNPACKED } from '../../support/recipe.ts'
 import { eventually } from '../../support/server.ts'
+import { STALLS_ON_SIGWINCH } from '../../support/stalled-main.ts'
 
 const RESOLVED = '/usr/lib/systemd/systemd-resolved'
 /** Starts a program of Debian 13 with its own loader and libraries. */
@@ -53,6 +54,19 @@ describe.each(VERSIONS)('systemd-resolved of Debian $debian', ({ path, command }
     expect(ill).toContain('\t10.20.0.1\n')
     // The other server refuses it.
     expect(await firstAnswer(machine, command, 'nope.nacos')).toMatch(/status: (REFUSED|SERVFAIL)/)
+  })
+
+  test.skipIf(!isThere)('uses an answer that is marked as stale', async () => {
+    vi.stubEnv('NODE_OPTIONS', STALLS_ON_SIGWINCH)
+    await using machine = await Machine.start('--dns.port=53').finally(() => vi.unstubAllEnvs())
+    machine.call('POST', 'serviceName=orders&ip=10.20.0.1&port=80')
+    machine.succeeds('sh', '-c', 'kill -WINCH 1')
+    await eventually(() => {
+      expect(machine.inside('dig', `@${ADDRESS}`, 'orders.nacos')).toContain('Stale Answer')
+    })
+    machine.write('/etc/systemd/resolved.conf.d/cairn.conf', SETTINGS)
+    await using _ = machine.run(...otherServer())
+    expect(await firstAnswer(machine, command, 'orders.nacos')).toContain('\t10.20.0.1\n')
   })
 })
 

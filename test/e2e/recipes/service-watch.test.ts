@@ -1,9 +1,9 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
-import { eventually, runCairn, TestServer } from '../../support/server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { startWatch } from './service-watch.ts'
 
 const EMPTY = 'server 127.0.0.1:1 down;\n'
@@ -70,4 +70,27 @@ test.concurrent('a file that cannot be written does not hold back the others', a
   await new NacosApi(server.url).register('web', '10.0.0.3', 80, '&ephemeral=false')
   await eventually(() => expect(watch.read('web.conf')).toBe('server 10.0.0.3:80 weight=1;\n'))
   await eventually(() => expect(runs()).toBe(2))
+})
+
+test.concurrent('a second watch on a file is refused, until the first has died', async () => {
+  const folder = makeDirectory()
+  using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) }
+  const flags = ['--dns-server', `127.0.0.1:${await freePort()}`]
+  const once = (...names: string[]) =>
+    runCairn(['service', 'watch', ...names, '--to', 'lists', '--once', ...flags], { folder })
+  await using watch = startWatch(folder, ['orders', 'web', ...flags])
+  await eventually(() => watch.read('web.conf'))
+  const second = await once('other', 'web')
+  expect(second.stderr).toContain('another watch keeps lists/web.conf')
+  expect(second.code).toBe(1)
+  expect((await once('other')).code).toBe(75)
+  await watch.kill('SIGKILL')
+  expect((await once('web')).code).toBe(75)
+  expect(readdirSync(join(folder, 'lists'))).toEqual(['orders.conf', 'other.conf', 'web.conf'])
+})
+
+test.concurrent('the help lists only the flags that the watch takes', async () => {
+  const { stdout } = await runCairn(['help', 'service', 'watch'])
+  expect(stdout).toContain('--dns-server')
+  expect(stdout).not.toMatch(/--namespace|--group|--output/)
 })

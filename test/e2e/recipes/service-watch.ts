@@ -5,6 +5,7 @@ import { spawnCairn } from '../../support/server.ts'
 
 export interface Watch extends AsyncDisposable {
   readonly stderr: () => string
+  readonly kill: (signal: NodeJS.Signals) => Promise<unknown>
   readonly read: (file: string) => string
 }
 
@@ -16,6 +17,10 @@ export function startWatch(folder: string, args: readonly string[]): Watch {
   child.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
   return {
     stderr: (): string => stderr,
+    kill: (signal: NodeJS.Signals): Promise<unknown> => {
+      child.kill(signal)
+      return exited
+    },
     read: (file: string): string => readFileSync(join(folder, 'lists', file), 'utf8'),
     async [Symbol.asyncDispose](): Promise<void> {
       child.kill()

@@ -12,6 +12,8 @@ const REASONS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ENAMETOOLONG: ['invalid_argument', 'the name is too long'],
   EROFS: ['permission_denied', 'read-only file system'],
   EACCES: ['permission_denied', 'permission denied'],
+  ENOSPC: ['invalid_argument', 'no space left on device'],
+  EDQUOT: ['invalid_argument', 'disk quota exceeded'],
   EPERM: ['permission_denied', 'operation not permitted'],
 }
 
@@ -34,13 +36,17 @@ export function writeBytes(file: string, bytes: Uint8Array): void {
   withFileErrors(file, () => writeFileSync(file, bytes))
 }
 
-/** Runs `work`, and names the file in the system errors that a retry does not fix. */
+/** Runs `work`, and names the file in the usual system errors. */
 export function withFileErrors<T>(file: string, work: () => T): T {
   try {
     return work()
   } catch (error) {
-    const [kind, reason] = REASONS[systemErrorCode(error)] ?? []
-    if (kind === undefined) throw error
-    throw new CairnError(kind, `${file}: ${reason}`, { cause: error })
+    throw toFileError(file, error)
   }
+}
+
+/** Returns an error that names the file, or `error` itself if it is no usual system error. */
+export function toFileError(file: string, error: unknown): unknown {
+  const [kind, reason] = REASONS[systemErrorCode(error)] ?? []
+  return kind === undefined ? error : new CairnError(kind, `${file}: ${reason}`, { cause: error })
 }

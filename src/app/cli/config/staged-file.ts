@@ -23,10 +23,11 @@ import {
   writeSync,
   type Stats,
 } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CairnError, invalid, systemErrorCode } from '../../../kernel/errors.ts'
-import { withFileErrors } from './files.ts'
+import { toFileError, withFileErrors } from './files.ts'
 
 /** The errors of a mount point, an unwritable directory, and a file of another owner. */
 const RENAME_ERRORS: ReadonlySet<string> = new Set(['EBUSY', 'EXDEV', 'EROFS', 'EACCES', 'EPERM'])
@@ -38,15 +39,18 @@ const NEIGHBOURS_MAX = 1_000
 export interface StagedFile extends Disposable {
   /** Returns the path of the new content, from which relative includes also work. */
   prepareCheck(): string
+  /** Writes the new content to disk without blocking. Otherwise `commit` does that itself. */
+  flush(): Promise<void>
   /** Gives the file its new content. Only a rename is atomic. */
   commit(): 'renamed' | 'overwritten'
 }
 
 /**
  * Prepares to replace a file's content, keeping its mode and owner. A symbolic link is followed.
- * Returns undefined if the file already has this content.
+ * Returns undefined if the file already has this content. Files of one directory that are staged
+ * at the same time need different values of `slot`.
  */
-export function stageFile(file: string, content: string): StagedFile | undefined {
+export function stageFile(file: string, content: string, slot = 0): StagedFile | undefined {
   const bytes = Buffer.from(content)
   return withFileErrors(file, () => {
     const existing = statSync(file, { throwIfNoEntry: false })
@@ -66,7 +70,7 @@ export function stageFile(file: string, content: string): StagedFile | undefined
       }
     }
     // Some programs take the syntax from the file's name, so only its directory is hidden.
-    const hidden = join(dirname(target), `${STAGING_PREFIX}${process.pid}`)
+    const hidden = join(dirname(target), `${STAGING_PREFIX}${process.pid}${slot ? `-${slot}` : ''}`)
     // The real path is repeated below it, so that `..` can lead to links too. The random name keeps
     // other users, such as a web server for the target's directory, from following those links.
     const directory = realpathSync.native(dirname(target))
@@ -78,13 +82,24 @@ export function stageFile(file: string, content: string): StagedFile | undefined
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, bytes)
     }
+    let needsFlush = isSibling
     return {
+      async flush() {
+        try {
+          await using handle = await open(path, 'r')
+          await handle.sync()
+        } catch (error) {
+          throw toFileError(file, error)
+        }
+        needsFlush = false
+      },
       prepareCheck() {
         linkNeighbours(directory, path)
         return path
       },
       commit: () =>
         withFileErrors(file, () => {
+          if (needsFlush) flushFile(path)
           if (isSibling && succeeds(() => renameSync(path, target))) return 'renamed'
           overwrite(target, bytes)
           return 'overwritten'
@@ -135,7 +150,7 @@ function writeInNewDirectory(
   }
 }
 
-/** Creates a file with the mode and owner of `model`, and flushes it to disk. */
+/** Creates a file with the mode and owner of `model`. */
 function writeLike(path: string, bytes: Uint8Array, model: Stats | undefined): void {
   const fd = openSync(path, 'wx', model === undefined ? 0o666 : 0o600)
   try {
@@ -145,6 +160,14 @@ function writeLike(path: string, bytes: Uint8Array, model: Stats | undefined): v
       if (uid !== model.uid || gid !== model.gid) fchownSync(fd, model.uid, model.gid)
       fchmodSync(fd, model.mode & 0o7777)
     }
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function flushFile(path: string): void {
+  const fd = openSync(path, 'r')
+  try {
     fsyncSync(fd)
   } finally {
     closeSync(fd)

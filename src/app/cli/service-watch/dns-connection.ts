@@ -1,7 +1,9 @@
 import { connect, type Socket } from 'node:net'
 import { Packet } from 'dns2'
+import { ALIAS_QUERY_TYPE } from '../../../core/dns/protocol.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
+import { hasStaleMark } from '../doctor/dns-query.ts'
 
 /** A member answers within milliseconds. A list must not wait much longer for a lost one. */
 export const QUERY_TIMEOUT_MS = 2_000
@@ -16,7 +18,7 @@ export interface DnsServer {
 export interface DnsRecord {
   readonly name: string
   readonly ttl: number
-  /** The address of an A or AAAA record, or the target of an SRV record. */
+  /** The address of an A or AAAA record, or the target of an SRV record or an ALIAS. */
   readonly data: string
   readonly priority: number
   readonly weight: number
@@ -29,7 +31,12 @@ export interface DnsAnswer {
   /** The A and AAAA records of the additional section. */
   readonly addresses: readonly DnsRecord[]
   readonly isUnknown: boolean
+  /** Concerns only the name in the question, and not the target of its CNAME (RFC 6604 §2). */
   readonly isAuthoritative: boolean
+  /** The name at which a chain of CNAMEs ends, if the name in the question has a CNAME. */
+  readonly canonicalName?: string | undefined
+  /** True if the server says that its data may be old (RFC 8914 §4.4). */
+  readonly isStale?: boolean
 }
 
 /** Why a query has no definite answer. */
@@ -39,7 +46,10 @@ export interface NoAnswer {
   readonly isServerLost?: boolean
 }
 
-export type Ask = (name: string, type: 'A' | 'AAAA' | 'SRV') => Promise<DnsAnswer | NoAnswer>
+const { A, AAAA, SRV } = Packet.TYPE
+const QUERY_TYPES = { A, AAAA, SRV, ALIAS: ALIAS_QUERY_TYPE }
+
+export type Ask = (name: string, type: keyof typeof QUERY_TYPES) => Promise<DnsAnswer | NoAnswer>
 
 /** One TCP connection to a DNS server, on which several queries can be under way. */
 export class DnsConnection implements Disposable {
@@ -64,8 +74,8 @@ export class DnsConnection implements Disposable {
 
   /** Never rejects. */
   readonly ask: Ask = async (name, type) => {
-    const response = this.failure ?? (await this.#exchange(name, Packet.TYPE[type]))
-    return 'problem' in response ? response : readAnswer(response, Packet.TYPE[type])
+    const response = this.failure ?? (await this.#exchange(name, QUERY_TYPES[type]))
+    return 'problem' in response ? response : readAnswer(response, QUERY_TYPES[type])
   };
 
   [Symbol.dispose](): void {
@@ -102,6 +112,8 @@ export class DnsConnection implements Disposable {
     const query = new Packet()
     Object.assign(query.header, { id, rd })
     query.questions.push(new Packet.Question(name, type, Packet.CLASS.IN))
+    // Only the response to a query with EDNS can have the mark of a stale answer.
+    query.additionals.push(Packet.Resource.EDNS([]))
     const message = query.toBuffer()
     this.#socket.write(Buffer.concat([Buffer.of(message.length >> 8, message.length), message]))
     return id
@@ -147,11 +159,28 @@ function readAnswer(response: Packet, type: number): DnsAnswer | NoAnswer {
   const hasSoa = authorities.some((record) => record.type === Packet.TYPE.SOA)
   if (records.length === 0 && !isUnknown && !hasSoa) return { problem: 'the answer is incomplete' }
   const addresses = additionals.filter(({ address }) => address !== undefined).map(toRecord)
-  return { records, addresses, isUnknown, isAuthoritative: header.aa === 1 }
+  const canonicalName = answers.findLast((record) => record.type === Packet.TYPE.CNAME)?.domain
+  return {
+    records,
+    addresses,
+    isUnknown,
+    isAuthoritative: header.aa === 1,
+    canonicalName: canonicalName?.toLowerCase(),
+    isStale: hasStaleMark(response),
+  }
 }
 
 function toRecord(record: Packet['answers'][number]): DnsRecord {
-  const { name, ttl, address, target, priority = 0, weight = 0, port = 0 } = record
-  const data = (address ?? target ?? '').toLowerCase()
-  return { name: name.toLowerCase(), ttl, data, priority, weight, port }
+  const { name, type, ttl, address, target, priority = 0, weight = 0, port = 0 } = record
+  const data = type === ALIAS_QUERY_TYPE ? readAliasTarget(record) : (address ?? target ?? '')
+  return { name: name.toLowerCase(), ttl, data: data.toLowerCase(), priority, weight, port }
+}
+
+/** The library does not know this type, and leaves its uncompressed name as bytes. */
+function readAliasTarget({ data }: Packet['answers'][number]): string {
+  if (!Buffer.isBuffer(data)) return ''
+  const labels: string[] = []
+  for (let at = 0; (data[at] ?? 0) > 0; at += 1 + (data[at] ?? 0))
+    labels.push(data.toString('latin1', at + 1, at + 1 + (data[at] ?? 0)))
+  return labels.join('.')
 }

@@ -15,8 +15,9 @@ import type { CommandContext } from '../command-types.ts'
 import { runShellCommand } from '../config/run-command.ts'
 import { EXIT } from '../exit-codes.ts'
 import type { DnsServer } from './dns-connection.ts'
+import { claimFiles } from './file-claim.ts'
 import { ListFiles } from './list-files.ts'
-import { ListReader } from './list-reader.ts'
+import { findStaleName, ListReader } from './list-reader.ts'
 import type { Lists } from './server-lists.ts'
 import type { Upstream } from './read-list.ts'
 import type { WatchArgs } from '../services/watch-usage.ts'
@@ -55,22 +56,26 @@ class Watch implements Disposable {
     this.#signal = signal
     this.#files = new ListFiles(args)
     const dnsNames = new Set(args.names.map((name) => this.#dnsNameOf(name)))
-    this.#reader = new ListReader([...dnsNames], () => findServers(args, context), this.#zone)
+    this.#reader = new ListReader([...dnsNames], () => findServers(args, context))
   }
 
   async run(): Promise<number> {
-    const { isOnce } = this.#args
+    const { isOnce, directory, names } = this.#args
+    using _claim = claimFiles(
+      directory,
+      names.map((name) => this.#files.fileOf(name)),
+    )
     for (let isFirst = true; !this.#signal.aborted; isFirst = false) {
       let lists = await this.#reader.read()
       if (!isFirst && this.#findChanges(lists).size > 0) {
         await this.#pause(SETTLE_MS)
         lists = await this.#reader.read()
       }
-      const { hasChanged, errors } = this.#write(lists)
+      const { hasChanged, errors } = await this.#write(lists)
       // At the start, somebody is watching who can correct the directory or its permissions.
       if (isFirst && errors.length > 0) throw errors[0]
       const failures = errors.map((error) => `${errorMessage(error)}; retrying`)
-      this.#report(new Set([...failures, ...describeLists(lists)]))
+      this.#report(new Set([...failures, ...describeLists(lists, this.#reader.label)]))
       await this.#runCommand(hasChanged)
       if (isOnce) return this.#exitCodeOf(lists)
       await this.#pause(hasChanged ? AFTER_CHANGE_MS : ROUND_MS)
@@ -103,19 +108,15 @@ class Watch implements Disposable {
   }
 
   /** Writes the files that differ. One that cannot be written does not hold back the others. */
-  #write(lists: Lists): { readonly hasChanged: boolean; readonly errors: readonly unknown[] } {
+  async #write(lists: Lists): Promise<{ hasChanged: boolean; errors: readonly unknown[] }> {
     const changes = this.#findChanges(lists)
-    const errors: unknown[] = []
-    for (const [name, upstreams] of changes) {
-      try {
-        this.#files.write(name, upstreams)
-        const count = `${upstreams.length} ${upstreams.length === 1 ? 'instance' : 'instances'}`
-        this.#context.writeStderr(`wrote ${this.#files.pathOf(name)} with ${count}\n`)
-      } catch (error) {
-        errors.push(error)
-      }
+    const errors = await this.#files.write(changes)
+    for (const [name, { length }] of changes) {
+      if (errors.has(name)) continue
+      const count = `${length} ${length === 1 ? 'instance' : 'instances'}`
+      this.#context.writeStderr(`wrote ${this.#files.pathOf(name)} with ${count}\n`)
     }
-    return { hasChanged: errors.length < changes.size, errors }
+    return { hasChanged: errors.size < changes.size, errors: [...errors.values()] }
   }
 
   #report(warnings: ReadonlySet<string>): void {
@@ -159,7 +160,11 @@ class Watch implements Disposable {
 /**
  * Yields the warnings about a round's lists. Names that lack an answer for one reason share one.
  */
-function* describeLists(lists: Lists): Generator<string> {
+function* describeLists(lists: Lists, server: string | undefined): Generator<string> {
+  if (findStaleName(lists) !== undefined) {
+    const cause = `${server} says that its data may be old, and no other server has current data`
+    yield `${cause}; the files keep following it; see cairn status`
+  }
   const unanswered = new Map<string, string[]>()
   for (const [name, list] of lists) {
     if ('problem' in list) unanswered.getOrInsert(list.problem, []).push(name)

@@ -76,6 +76,7 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFl
         synopsis: 'NAME...',
         summary: 'keep the instances of DNS names in files, as for an upstream of nginx',
         flags: WATCH_FLAGS,
+        refuses: ['namespace', 'group', 'output'],
       },
     },
     flags: { ...SCOPE_FLAGS, ...OUTPUT_FLAG },

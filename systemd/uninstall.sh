@@ -43,7 +43,7 @@ units='cairn.service cairn-etcd.service'
 if has_systemd; then systemctl disable --now --quiet $units 2>/dev/null || true; fi
 rm -rf "$to"/usr/lib/cairn "$to"/usr/lib/cairn.* "$to/usr/bin/cairn" "$to/usr/share/bash-completion/completions/cairn"
 rm -rf "$to/usr/share/man/man1/cairn.1.gz" "$to/usr/share/doc/cairn"
-for unit in $units cairn-keepalived.service cairn-config@.service cairn-register@.service; do rm -f "$to/usr/lib/systemd/system/$unit"; done
+for unit in $units cairn-keepalived.service cairn-config@.service cairn-nginx.service cairn-register@.service; do rm -f "$to/usr/lib/systemd/system/$unit"; done
 rm -rf "$to/var/cache/cairn" "$to/var/cache/private/cairn"
 if has_systemd; then systemctl daemon-reload; fi
 
@@ -51,6 +51,7 @@ if [ "$*" = --purge ]; then
   keep_backups
   rm -rf "$to/etc/cairn" "$to/var/lib/cairn" "$to/var/lib/private/cairn"
   rm -f "$to"/etc/systemd/system/*.wants/cairn-register@* "$to"/etc/systemd/system/*.wants/cairn-config@*
+  rm -f "$to"/etc/systemd/system/*.wants/cairn-nginx.service
   echo 'Removed Cairn, its settings and its data.'
 else
   echo 'Removed Cairn. Settings remain in /etc/cairn, and data in /var/lib/private/cairn.'

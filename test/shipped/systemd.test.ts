@@ -157,6 +157,7 @@ const UNITS = [fileURLToPath(UNIT), fileURLToPath(ETCD)]
 const ALL_UNITS = [
   ...UNITS,
   fileURLToPath(new URL('cairn-keepalived.service', SYSTEMD)),
+  fileURLToPath(new URL('cairn-nginx.service', SYSTEMD)),
   ...['register', 'config'].map((name) =>
     fileURLToPath(new URL(`cairn-${name}@.service`, SYSTEMD)),
   ),

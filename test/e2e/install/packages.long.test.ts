@@ -163,6 +163,7 @@ test.skipIf(!hasDpkg)(
     expect(run(join(root, 'usr/bin/cairn'), ['help', 'unit'])).toContain('cairn-register@')
     expect(readdirSync(join(root, 'usr/lib/systemd/system'))).toEqual([
       'cairn-config@.service',
+      'cairn-nginx.service',
       'cairn-register@.service',
     ])
     expect(readdirSync(join(root, 'etc/cairn'))).toEqual(['services'])
@@ -238,6 +239,7 @@ cairn: to remove it and keep its settings and data: sh /usr/lib/cairn/uninstall.
 # install the CLI
 systemctl daemon-reload
 cairn-config@.service
+cairn-nginx.service
 cairn-register@.service
 `)
   },

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -10,8 +10,10 @@ import { freePort } from '../../support/free-port.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { hasServer, recipe } from '../../support/recipe.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, runCairn, TestServer } from '../../support/server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { startWatch } from './service-watch.ts'
+
+const RELOAD_SCRIPT = join(import.meta.dirname, '../../../systemd/reload-nginx.sh')
 
 /** Answers with its name, and drops the connection once after `failsNext` is set. */
 async function startInstance(name: string) {
@@ -37,7 +39,7 @@ test.skipIf(!hasServer('nginx', '-v'))('nginx follows ports, a canary and a drai
   const block = recipe('nginx-watch', '127.0.0.1', 0).replace('/etc/nginx/cairn', `${folder}/lists`)
   writeFileSync(join(folder, 'nginx.conf'), NGINX.complete(block, front))
   const [program, ...args] = [...NGINX.command, join(folder, 'nginx.conf')]
-  const reload = `${program} ${args.join(' ')} -s reload`
+  const reload = `PATH=$PATH:/usr/sbin sh ${RELOAD_SCRIPT} ${args.join(' ')}`
   const flags = ['--dns-server', `127.0.0.1:${server.dns}`, '--run', reload]
   await using watch = startWatch(folder, ['orders', ...flags])
   await eventually(() => watch.read('orders.conf'))
@@ -74,6 +76,41 @@ test.skipIf(!hasServer('nginx', '-v'))('nginx follows ports, a canary and a drai
 
   await cairn(`instance drain orders 127.0.0.1:${canary.port} --accept orders.nacos`)
   await eventually(async () => expect(await countCanary(50)).toBe(0))
+})
+
+test.skipIf(!hasServer('nginx', '-v'))("the reload script has nginx's result", async () => {
+  const folder = makeDirectory()
+  using _folder = { [Symbol.dispose]: () => rmSync(folder, { recursive: true }) }
+  const front = await freePort()
+  const configure = (text: string, more = ''): void => {
+    const complete = NGINX.complete(`server { listen 8080; return 200 ${text}; ${more} }`, front)
+    writeFileSync(join(folder, 'nginx.conf'), complete.replace('log stderr', 'log error.log'))
+  }
+  const [program, ...args] = [...NGINX.command, join(folder, 'nginx.conf')]
+  const env = { PATH: `${process.env['PATH']}:/usr/sbin` }
+  const reload = () =>
+    spawnSync('sh', [RELOAD_SCRIPT, ...args], { cwd: folder, env, encoding: 'utf8' })
+  const get = async () =>
+    (await sendRequest(`http://127.0.0.1:${front}/`, { headers: { connection: 'close' } })).text()
+  configure('first')
+  expect(reload()).toMatchObject({ status: 1, stderr: expect.stringContaining('is not running') })
+  const nginx = spawn(program, args, { cwd: folder, stdio: 'ignore' })
+  const exited = once(nginx, 'exit')
+  await using _ = { [Symbol.asyncDispose]: async () => void (nginx.kill() && (await exited)) }
+  await eventually(get)
+
+  using other = await startInstance('other')
+  for (const [more, error] of [
+    [`listen 127.0.0.1:${other.port};`, 'Address already in use'],
+    ['access_log missing/access.log;', 'No such file or directory'],
+  ] as const) {
+    configure('rejected', more)
+    expect(reload()).toMatchObject({ status: 1, stderr: expect.stringContaining(error) })
+    expect(await get()).toBe('first')
+  }
+  configure('second')
+  expect(reload()).toMatchObject({ status: 0, stderr: '' })
+  expect(await get()).toBe('second')
 })
 
 test('a large service is written whole, or not at all', async () => {

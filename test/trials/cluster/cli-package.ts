@@ -33,7 +33,7 @@ const registered = registration()
 logStep('cairn over the old release: the data is preserved, and the unit works')
 
 run(`${APT} install /srv/cli.deb`)
-assert.equal(run(UNITS), 'cairn-config@.service cairn-register@.service')
+assert.equal(run(UNITS), 'cairn-config@.service cairn-nginx.service cairn-register@.service')
 assert.doesNotMatch(run('ss -lntu'), /:8848 /)
 assert.equal(registration(), registered)
 assert.match(machines.run('host', 'sh /usr/lib/cairn/uninstall.sh').stderr, /apt remove cairn-cli/)

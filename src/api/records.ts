@@ -56,7 +56,7 @@ export interface RecordChangeJson {
 
 export interface RecordChangeResponse extends Partial<RiskReport> {
   readonly changed: boolean
-  /** The first 1,000 changes. */
+  /** The first 1,000 changes, and the first 1,000 deletions. */
   readonly changes: readonly RecordChangeJson[]
   /** The numbers of record sets. */
   readonly counts: { readonly added: number; readonly changed: number; readonly removed: number }
@@ -97,6 +97,8 @@ export interface RecordImportResponse extends RecordChangeResponse {
   readonly format: 'hosts' | 'dnsmasq' | 'zone'
   /** Lines with a loopback, link-local, multicast or unspecified address, or dnsmasq's settings. */
   readonly skippedLines: number
+  /** The number of sets that stay as somebody has edited them in Cairn. `notes` names them. */
+  readonly keptEdits: number
   readonly notes: readonly string[]
 }
 

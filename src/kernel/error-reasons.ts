@@ -33,6 +33,8 @@ export type ErrorReason =
   | 'internal'
   | 'key_exists'
   | 'key_in_settings'
+  | 'zone_has_records'
+  | 'edited'
   | 'keys_locked'
   | 'last_admin'
   | 'late'

@@ -162,13 +162,12 @@ export const BREAKS: readonly Break[] = [
     upgradeStep:
       'If a script makes a change that breaks a working name on purpose, add `--accept NAME`',
     transcript: [
-      // An alias leads to this name. Its record then stays until the zone is deleted.
+      // An alias leads to this name.
       {
         command: 'cairn record delete nas.corp.example',
         before: 'deleted nas.corp.example. A 192.0.2.6 (TTL 60, reverse, short name) # storage',
         after: '[exit 3]',
       },
-      { command: 'cairn zone delete corp.example --yes', before: '4 deleted', after: '5 deleted' },
     ],
     // Each leaves a name or a share of a split without an instance.
     inputs: [
@@ -180,6 +179,46 @@ export const BREAKS: readonly Break[] = [
       'random 106, step 3',
       'random 114, step 3',
     ],
+  },
+  {
+    upgradeStep: 'and must overwrite what was changed in Cairn, add `--force`.',
+    // The archive has a config that was deleted before.
+    transcript: [
+      {
+        command: 'cairn import nacos --zip configs.zip',
+        before: '1  0  1  0',
+        after: '0  0  1  0',
+      },
+      { command: 'cairn import nacos --zip configs.zip', before: 'KIND', after: '[exit 1]\nKIND' },
+    ],
+  },
+  {
+    upgradeStep: 'If a script deletes a zone that has records, add `--delete-records`',
+    transcript: [
+      {
+        command: 'cairn zone delete corp.example --yes',
+        before: [
+          'deleted the zone corp.example.',
+          'deleted corp.example. NS ns.example.net. (TTL 60)',
+          'deleted corp.example. MX 10 nas.corp.example. (TTL 60)',
+          'deleted www.corp.example. CNAME nas.corp.example. (TTL 300, short name)',
+          'deleted printer.corp.example. A 192.0.2.7 (TTL 60, reverse, short name, owner git)',
+          'Record sets: 0 added, 0 changed, 4 deleted',
+        ].join('\n'),
+        after: '[exit 3]',
+      },
+      { command: 'cairn zone delete outage.example --yes', before: '', after: '[exit 3]\n' },
+      {
+        command: 'cairn zone delete lab.example --yes',
+        before: [
+          'deleted the zone lab.example.',
+          'deleted lab.example. ALIAS shopfront.nacos. (TTL 60)',
+          'deleted www.lab.example. CNAME missing.nacos. (TTL 60)',
+        ].join('\n'),
+        after: '[exit 3]',
+      },
+    ],
+    requests: ['DELETE /cairn/v1/zone?name=corp.example'],
   },
   {
     upgradeStep: 'If you run `cairn apply --owner` without `--prune`, check with `--dry-run`',

@@ -38,6 +38,8 @@ export const BY_REASON: Readonly<Record<string, string>> = {
     '认证曾在网络上关闭，无法创建密钥。请在服务器上运行 sudo cairn auth enable 或 sudo cairn record unlock。',
   key_exists: '密钥 $1 已存在，其内容保持不变。',
   bad_key_name: '“$1”不是有效的密钥名称，请使用 dhcp 这样的域名。',
+  edited: '该项已在 Cairn 中被修改，导入会撤销这一修改。',
+  zone_has_records: '区域 $1 中还有记录。',
   key_in_settings: 'dns.tsig_keys 中已有密钥 $1。',
   pattern_outside: '$1 不匹配 $2 中的任何名称，请写出完整名称。',
   service_exists: '服务 $1 已存在。',

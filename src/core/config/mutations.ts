@@ -1,5 +1,6 @@
 import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName } from '../registry/ids.ts'
+import type { ImportMode } from '../registry/import-marks.ts'
 import type { VersionId } from './ids.ts'
 import {
   channelToRemove,
@@ -37,6 +38,8 @@ export interface ConfigPublication {
   readonly message: string
   /** The bridge that mirrors this config from a remote registry. Absent for a local publish. */
   readonly copiedFrom?: BridgeName
+  /** Set if `cairn import nacos` publishes the config. */
+  readonly importMode?: ImportMode | undefined
   /**
    * A beta or tagged release that the same write removes. The publication is stale if that release
    * no longer has this version.
@@ -119,6 +122,7 @@ export function publishRelease(
     type,
     encryptedDataKey,
     ...(wasEncrypted && encryptedDataKey === '' && { hasLostEncryption: true }),
+    ...(input.importMode !== undefined && { isImported: true }),
   }
   const base = current ?? newConfig(ref, meta)
   const isDescribed = channel.kind === 'formal' || current === undefined
@@ -127,6 +131,23 @@ export function publishRelease(
   const config = withRelease(next, channel, after, input.addresses)
   const details = before && replacedDetails(base, channel)
   return { config, version: { ...versionOf(config, channel, before, after, meta), details } }
+}
+
+/**
+ * Returns true if anything other than an import or a bridge has last written a config.
+ * `hasHistory` tells a config that was deleted from one that never existed.
+ */
+export function isEditedConfig(config: Config | undefined, hasHistory: boolean): boolean {
+  if (config === undefined) return hasHistory
+  if (config.formal === undefined) return false
+  return !(config.formal.isImported ?? config.copiedFrom !== undefined)
+}
+
+/** Returns a config with changed attributes, which no import may revert. */
+export function withEditedDetails(config: Config, details: Partial<ConfigDetails>): Config {
+  const after = { ...config, ...details }
+  if (config.formal === undefined || isEditedConfig(config, true)) return after
+  return { ...after, formal: { ...config.formal, isImported: false } }
 }
 
 export function removeRelease(

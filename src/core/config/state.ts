@@ -40,6 +40,11 @@ export interface Release {
   readonly message: string
   /** Set on content without a data key that has taken the place of encrypted content. */
   readonly hasLostEncryption?: true
+  /**
+   * True if `cairn import nacos` has published the release, and false once somebody has changed the
+   * config's attributes since. Absent for any other release.
+   */
+  readonly isImported?: boolean
 }
 
 /** A release that only the listed client addresses receive. */

@@ -199,6 +199,8 @@ export interface Instance {
    * instance, and `local` once its application has registered it in Cairn. Absent if unknown.
    */
   readonly home?: 'remote' | 'local' | undefined
+  /** Identifies the values that an import or a bridge has last written. See `import-marks.ts`. */
+  readonly importDigest?: string | undefined
   /**
    * Set if `cairn apply` has added the instance without an owner. A later file may then omit it.
    */
@@ -302,6 +304,7 @@ export function isSameExceptHolders(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
     a.home === b.home &&
+    a.importDigest === b.importDigest &&
     isSameJson(a.override, b.override) &&
     isSameJson(a.drains, b.drains) &&
     isSameTimes(a.times, b.times) &&

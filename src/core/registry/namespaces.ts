@@ -15,6 +15,8 @@ export interface NamespaceInfo {
   readonly rules: ConfigRules
   /** A label that stands for the ID in DNS names. */
   readonly dnsAlias?: string | undefined
+  /** Identifies the name and description that an import or a bridge has last written. */
+  readonly importDigest?: string | undefined
 }
 
 /** Limits and validation for a namespace's configs. */

@@ -35,6 +35,8 @@ export interface ServiceSettings extends CheckSettings {
   readonly isImplicit?: true | undefined
   /** The owners that list the service in their service files. Absent if there are none. */
   readonly owners?: readonly ServiceOwner[] | undefined
+  /** Identify what an import has last written, by cluster. See `import-marks.ts`. */
+  readonly importDigests?: readonly (readonly [cluster: string, digest: string])[] | undefined
   /**
    * True if another service maps to the same DNS name and this service's creator lacks write
    * permission for it. The other service then keeps the name. Used only while this service has no

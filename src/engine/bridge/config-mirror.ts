@@ -6,6 +6,7 @@ import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import { takeOldest } from '../../kernel/evict-oldest.ts'
+import { digestNamespace } from '../../core/registry/import-marks.ts'
 import { internalGrant, type Grant } from '../auth/authorizer.ts'
 import type { WriteConfig } from '../auth/actions.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
@@ -203,6 +204,7 @@ export class ConfigMirror implements Disposable {
       id,
       name,
       description,
+      importDigest: digestNamespace({ name, description }),
     })
   }
 

@@ -1,7 +1,9 @@
 import {
+  isEditedConfig,
   promotedPublication,
   publishRelease,
   removeRelease,
+  withEditedDetails,
   type VersionMeta,
   type ConfigPublication,
   type Promotion,
@@ -41,6 +43,7 @@ import {
 } from '../../core/config/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
+import { checkImport } from '../../core/registry/import-marks.ts'
 import { utf8Length } from '../../kernel/charsets.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
@@ -406,6 +409,7 @@ export class ConfigStore {
       const formalMd5 = publication.channel.kind === 'formal' ? sums.md5 : undefined
       if (checkMirroredWrite(existing, this.#deps.sources, publication.copiedFrom, formalMd5))
         return UNCHANGED
+      checkImport(publication.importMode, isEditedConfig(existing, last > 0))
       this.#deps.history.checkCapacity()
       const next = this.#newVersion(author, existing, last)
       const step = publishRelease(existing, ref, publication, sums, next)
@@ -484,7 +488,7 @@ export class ConfigStore {
       checkMirroredWrite(existing, this.#deps.sources, undefined)
       if (existing === undefined) return { changes: [], outcome: 'not_found' }
       check?.(existing)
-      const next = { ...existing, ...details }
+      const next = withEditedDetails(existing, details)
       this.#quota.check(existing, next)
       return { changes: [headEntry(ref, next)], outcome: 'described' }
     })

@@ -8,6 +8,12 @@ import {
   hasSameStatus,
   type OwnInstance,
 } from '../../core/registry/instance.ts'
+import {
+  checkImport,
+  digestInstance,
+  isEditedInstance,
+  type ImportMode,
+} from '../../core/registry/import-marks.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
@@ -34,19 +40,29 @@ export interface RegistrationOptions {
    * the override of a persistent instance, which any other registration ends.
    */
   readonly isFromLibrary?: boolean
-  /** True for `cairn import nacos`, which copies the instance from another registry. */
-  readonly isCopied?: boolean
+  /** Set for `cairn import nacos`, which copies the instance from another registry. */
+  readonly importMode?: ImportMode | undefined
 }
 
-/** Adds to the registration of a persistent instance what it reveals about `Instance.home`. */
+/**
+ * Adds to the registration of a persistent instance what it reveals about `Instance.home`. Throws
+ * if an import would revert an edit.
+ */
 export function withHome(
   spec: InstanceSpec,
   before: Instance | undefined,
-  { isFromLibrary, isCopied }: RegistrationOptions,
+  { isFromLibrary, importMode }: RegistrationOptions,
 ): InstanceSpec {
   if (spec.kind === 'ephemeral') return spec
-  if (isCopied === true) return { ...spec, home: before?.home ?? 'remote' }
-  return isFromLibrary === true || before?.home !== undefined ? { ...spec, home: 'local' } : spec
+  if (importMode === undefined) {
+    const isLocal = isFromLibrary === true || before?.home !== undefined
+    return isLocal ? { ...spec, home: 'local', importDigest: undefined } : spec
+  }
+  const own = before && withoutDrains(before)
+  const importDigest = digestInstance({ ...spec, healthSaid: own?.healthSaid })
+  if (own !== undefined && isEditedInstance(own))
+    checkImport(importMode, importDigest !== digestInstance(own) || spec.healthy !== own.healthy)
+  return { ...spec, home: before?.home ?? 'remote', importDigest }
 }
 
 export function keyOfSpec({ kind, ip, port, cluster }: InstanceSpec): InstanceKey {

@@ -6,6 +6,7 @@ import type {
   OverrideTerms,
   OwnInstance,
 } from '../../core/registry/instance.ts'
+import { digestInstance, isEditedInstance } from '../../core/registry/import-marks.ts'
 import { overriddenValues, overrideOf, remainingOverride } from '../../core/registry/override.ts'
 import { rejectImported } from './write-errors.ts'
 
@@ -32,5 +33,9 @@ export function applyInstancePatch(
   const override = isCopied
     ? remainingOverride(before.override, overriddenValues(before), after)
     : overrideOf(before, after, { ...terms, ...setter })
-  return { ...after, override, ...(isCopied && { home: before.home ?? 'remote' }) }
+  if (!isCopied) return { ...after, override }
+  // A copied patch may leave an edited field as it is, so an edited instance remains one.
+  const copy = { ...before, home: before.home ?? 'remote' }
+  const importDigest = isEditedInstance(copy) ? before.importDigest : digestInstance(after)
+  return { ...after, override, home: copy.home, importDigest }
 }

@@ -14,6 +14,7 @@ import {
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
+import { withImportedSettings, type ImportMode } from '../../core/registry/import-marks.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
@@ -60,11 +61,13 @@ export class ServiceAdmin {
   createService(
     grant: Grant<WriteService>,
     fields: ServiceFields & Partial<ServiceSettings>,
+    importMode?: ImportMode,
   ): MaybePromise<'created' | 'exists'> {
     const ref = grant.action.service
     return this.#write(grant, () => {
       if (this.#service(ref) !== undefined) return { outcome: 'exists' }
-      const settings = { clusters: DEFAULT_SETTINGS.clusters, ...fields }
+      const created = { clusters: DEFAULT_SETTINGS.clusters, ...fields }
+      const settings = withImportedSettings(importMode, DEFAULT_SETTINGS, created)
       return { changes: [this.#declare(grant, settings)], outcome: 'created' }
     })
   }
@@ -85,9 +88,11 @@ export class ServiceAdmin {
   replaceService(
     grant: Grant<WriteService>,
     fields: ServiceFields,
+    importMode?: ImportMode,
   ): MaybePromise<'updated' | 'not_found'> {
     return this.updateSettings(grant, (before) => {
-      return { ...before, ...fields, metadata: withKeptMetadata(before, fields.metadata) }
+      const after = { ...before, ...fields, metadata: withKeptMetadata(before, fields.metadata) }
+      return withImportedSettings(importMode, before, after)
     })
   }
 
@@ -96,8 +101,16 @@ export class ServiceAdmin {
     grant: Grant<WriteService>,
     cluster: ClusterName,
     fields: NacosClusterUpdate,
+    importMode?: ImportMode,
   ): MaybePromise<'updated' | 'not_found'> {
-    return this.updateSettings(grant, (before) => updateNacosCluster(before, cluster, fields))
+    return this.updateSettings(grant, (before) =>
+      withImportedSettings(
+        importMode,
+        before,
+        updateNacosCluster(before, cluster, fields),
+        cluster,
+      ),
+    )
   }
 
   /**

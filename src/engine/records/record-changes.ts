@@ -15,7 +15,7 @@ import {
 } from '../../core/dns/stored/rules.ts'
 import { planMove, type AddressMove } from '../../core/dns/stored/shared-addresses.ts'
 import { needsZone } from '../../core/dns/stored/stored-table.ts'
-import { putZone, type ZoneFields } from '../../core/dns/stored/zone-plan.ts'
+import { checkHasNoRecords, putZone, type ZoneFields } from '../../core/dns/stored/zone-plan.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { AdminAction, WriteRecords } from '../auth/actions.ts'
@@ -44,7 +44,7 @@ const OWNED_LEASES =
   'resets or prunes them; leave leases out of the file, or omit --owner'
 
 export interface RecordOutcome {
-  /** The first changes, starting with those of zones. */
+  /** The first changes, starting with those of zones, and the first deletions. */
   readonly changes: readonly DescribedChange[]
   readonly counts: Readonly<Record<'added' | 'changed' | 'removed', number>>
   readonly warnings?: readonly ChangeWarning[]
@@ -55,6 +55,8 @@ export interface ImportOutcome extends RecordOutcome {
   readonly format: ImportedFile['format']
   readonly skippedLines: number
   readonly notes: readonly string[]
+  /** The number of edited sets that the import has left alone. `notes` names them. */
+  readonly keptEdits: number
 }
 
 export interface WriteOptions {
@@ -219,13 +221,14 @@ export class RecordChanges {
   }
 
   /**
-   * Deletes a zone with its records. With `keepsRecords`, only those that need a zone are deleted.
+   * Deletes a zone. If `keepsRecords` is false, its records go with it. If it is true, only those
+   * that need a zone do. If it is undefined, a zone that has records is refused.
    * Deleting an unfinished zone removes only what its import has created.
    */
   removeZone(
     grant: Grant<AdminAction>,
     apex: string,
-    { keepsRecords, ...options }: WriteOptions & { readonly keepsRecords: boolean },
+    { keepsRecords, ...options }: WriteOptions & { readonly keepsRecords: boolean | undefined },
   ): Promise<RecordOutcome> {
     const {
       store: { tree },
@@ -242,6 +245,7 @@ export class RecordChanges {
         } else if (isStaged(node)) draft.put(node.name, [])
         yield undefined
       }
+      if (keepsRecords === undefined && isComplete(zone)) checkHasNoRecords(draft, apex)
       draft.putZone(apex, undefined)
       return draft
     }
@@ -268,14 +272,16 @@ export class RecordChanges {
       }
       const { files } = content
       const skippedLines = files.reduce((sum, file) => sum + file.skippedLines, 0)
-      facts = { format: files[0]?.format ?? 'zone', skippedLines, notes: listNotes(files) }
+      const keptEdits = files.reduce((sum, file) => sum + file.keptEdits, 0)
+      const format = files[0]?.format ?? 'zone'
+      facts = { format, skippedLines, keptEdits, notes: listNotes(files) }
       imported = new Set(content.zones.keys())
       return draft
     }
     const outcome = await this.#writePlan(grant, request, plan, {
       checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
     })
-    return { format: 'zone', skippedLines: 0, notes: [], ...facts, ...outcome }
+    return { format: 'zone', skippedLines: 0, keptEdits: 0, notes: [], ...facts, ...outcome }
   }
 
   #rulesFor(grant: Grant<WriteRecords>): RuleContext {
@@ -378,7 +384,9 @@ function* summarize(
     if (step.kind !== 'name') continue
     for (const change of listSetChanges(step.name, step.before?.sets, step.after?.sets)) {
       counts[change.before === undefined ? 'added' : change.after ? 'changed' : 'removed']++
-      if (changes.length < LISTED_MAX) changes.push(describeSetChange(change))
+      // Many additions must not hide a deletion from a preview.
+      const isEarlyDeletion = change.after === undefined && counts.removed <= LISTED_MAX
+      if (changes.length < LISTED_MAX || isEarlyDeletion) changes.push(describeSetChange(change))
       const warning = warnOfAlias(deps, draft, change)
       if (warning && warnings.size < LISTED_MAX) warnings.set(change.name, warning)
     }

@@ -214,20 +214,19 @@ test('--accept retires one name, and a second mistake is still refused', async (
   expect(await cairn('service delete vital --safe --accept vital.nacos')).toMatchObject({ code: 0 })
 })
 
-test('a dry run of a deletion shows the risks and where an alias leads', async () => {
+test('a deletion rejects an alias, and its dry run shows the risks', async () => {
   await cairn('instance add kept 127.0.0.10:1')
   await cairn('instance add last 127.0.0.10:0')
   await cairn('record add cname.kept.example CNAME kept.nacos')
   await cairn('record add alias.kept.example ALIAS kept.nacos')
   await cairn('record add *.wild.kept.example CNAME kept.nacos')
   for (const alias of ['cname', 'alias', 'any.wild']) {
-    expect(await cairn(`service delete ${alias}.kept.example --dry-run --accept-all`)).toEqual({
-      code: 0,
-      stdout: 'would delete the instance 127.0.0.10:1\nwould delete the service kept\n',
-      stderr: expect.stringContaining(
-        `${alias}.kept.example is an alias that leads to the service kept`,
-      ),
-    })
+    const { code, stdout, stderr } = await cairn(
+      `service delete ${alias}.kept.example --accept-all`,
+    )
+    expect([code, stdout]).toEqual([2, ''])
+    expect(stderr).toContain(`cairn record delete ${alias}.kept.example\n`)
+    expect(stderr).toContain('cairn service delete kept\n')
   }
   expect((await cairn('service delete kept.nacos --dry-run')).stderr).not.toContain('leads to')
 

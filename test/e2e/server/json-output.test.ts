@@ -70,7 +70,7 @@ const EXAMPLES = [
   'zone key set acme --types TXT',
   'zone key list',
   'zone key delete acme',
-  'zone delete example.test',
+  'zone delete example.test --delete-records',
   'config add app.txt first.txt',
   'config set app.txt second.txt --labels a,b',
   'config edit app.txt',

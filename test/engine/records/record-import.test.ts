@@ -118,7 +118,8 @@ test("pruning removes only the owner's records, and another's differing set need
   const answers = ['a', 'b', 'c', 'dhcp'].map((name) => site.dns.lookup(name))
   expect(answers).toEqual(['REFUSED', 'REFUSED', '10.0.0.2', '10.0.0.9'])
   expect(site.dns.lookup('2.0.0.10.in-addr.arpa', 'PTR')).toBe('c.')
-  await expect(site.import('10.0.0.8 dhcp', git)).rejects.toThrow('use --force')
+  expect(await site.import('10.0.0.8 dhcp', { owner: 'git' })).toMatchObject({ keptEdits: 1 })
+  expect(site.dns.lookup('dhcp')).toBe('10.0.0.9')
   await expect(site.import('10.0.0.8 c')).rejects.toThrow('belongs to git')
   await site.import('10.0.0.8 dhcp', { owner: 'git', isForce: true })
   expect(site.dns.lookup('dhcp')).toBe('10.0.0.8')
@@ -371,7 +372,7 @@ const awsSet = (Name: string, Type: string, Value: string): object => ({
 
 test("Route 53's targets are absolute, and a new import repairs those that gained the zone", async () => {
   const site = await Site.start()
-  await site.run('add www.shop.test CNAME cdn.example.shop.test')
+  await site.import('www.shop.test. 60 CNAME cdn.example.shop.test.')
   await site.import(
     route53(
       awsSet('shop.test.', 'SOA', 'ns.example h.example 1 1 1 1 1'),

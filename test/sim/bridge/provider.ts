@@ -108,7 +108,7 @@ export class Provider {
     const listed = this.#inNacos
     if (listed?.persistent !== true) return
     const spec = { ...this.#spec, enabled: listed.enabled, weight: parseWeight(listed.weight) }
-    await this.#site.cairn.member.naming.register(this.#grant, spec, { isCopied: true })
+    await this.#site.cairn.member.naming.register(this.#grant, spec, { importMode: 'overwrite' })
   }
 
   get #inNacos(): NacosService['catalog'][number] | undefined {

@@ -131,7 +131,7 @@ const EVENTS: Record<string, () => Promise<unknown>> = {
   },
   'a zone that is created again': async () => {
     const serial = await readSerial()
-    await a.do('zone delete lan --yes')
+    await a.do('zone delete lan --delete-records --yes')
     await importZone('lan.', serial - 20, 'again')
   },
   'a zone file': async () => {

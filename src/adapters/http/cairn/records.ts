@@ -297,10 +297,11 @@ function importEndpoint(deps: HttpDeps): AnyEndpoint {
       const sources = files === '' ? [{ text, origin }] : parseSources(files)
       const assess = assessorFor(deps, grant, request.risks, 'plan')
       const outcome = await deps.records.changes.importFile(grant, { ...request, sources, assess })
-      const { format, skippedLines, notes } = outcome
+      const { format, skippedLines, keptEdits, notes } = outcome
       const response = {
         format,
         skippedLines,
+        keptEdits,
         notes,
         ...(await confirmOutcome(deps, outcome, request.isWaiting)),
       }

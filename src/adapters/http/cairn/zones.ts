@@ -38,7 +38,9 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     parse: (http) => ({
       http,
       apex: parseZoneName(requiredParam(http.params, 'name')),
-      keepsRecords: booleanParam(http.params, 'keepRecords', false),
+      keepsRecords: parseOptional(http.params, 'keepRecords', () =>
+        booleanParam(http.params, 'keepRecords', false),
+      ),
       ...parseWriteFlags(http.params),
     }),
     access: admin,

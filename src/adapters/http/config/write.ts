@@ -6,6 +6,7 @@ import {
   parseDetails,
   parsePublication,
 } from '../../../core/nacos/parse-config.ts'
+import { parseImportMode } from '../../../core/nacos/parse-import.ts'
 import type { ConfigStore } from '../../../engine/config/store.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
@@ -30,7 +31,10 @@ export function publishConfigEndpoint(
       }
       return {
         config: parseConfigRef(params, dialect),
-        publication: parsePublication(params, headers, dialect),
+        publication: {
+          ...parsePublication(params, headers, dialect),
+          importMode: parseImportMode(params),
+        },
         author: parseAuthor(params),
       }
     },

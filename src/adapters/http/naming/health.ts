@@ -7,6 +7,7 @@ import {
   type RequestParams,
 } from '../../../core/nacos/params.ts'
 import { parseClusterUpdate } from '../../../core/nacos/parse-cluster.ts'
+import { parseImportMode } from '../../../core/nacos/parse-import.ts'
 import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import { checkerOf } from '../../../core/registry/clusters.ts'
@@ -38,10 +39,14 @@ function updateCluster(
 ): AnyEndpoint {
   return endpoint({
     route: 'PUT /cluster',
-    parse: ({ params }) => parseClusterUpdate(params, limits.metadata),
+    parse: ({ params }) => ({
+      ...parseClusterUpdate(params, limits.metadata),
+      importMode: parseImportMode(params),
+    }),
     access: writesService,
-    handle({ ref, cluster, settings }, grant) {
-      return mapMaybePromise(naming.services.updateCluster(grant, cluster, settings), (outcome) => {
+    handle({ ref, cluster, settings, importMode }, grant) {
+      const updated = naming.services.updateCluster(grant, cluster, settings, importMode)
+      return mapMaybePromise(updated, (outcome) => {
         if (outcome === 'updated') return success
         return failure(30000, texts.serviceOfClusterMissing(groupedName(ref)))
       })
@@ -60,7 +65,11 @@ function setHealthEndpoint(
 ): AnyEndpoint {
   return endpoint({
     route: `PUT ${path}`,
-    parse: ({ params }) => ({ ...parseInstanceAddress(params), healthy: parseHealthy(params) }),
+    parse: ({ params }) => ({
+      ...parseInstanceAddress(params),
+      healthy: parseHealthy(params),
+      importMode: parseImportMode(params),
+    }),
     access: writesService,
     handle: (input, grant) =>
       naming.withTargets(grant, [input], (service) => {
@@ -71,7 +80,10 @@ function setHealthEndpoint(
         const instance = findInstance(service, input, cluster)
         if (instance === undefined) return success
         return mapMaybePromise(
-          naming.patch(grant, instance.key, { healthy: input.healthy }),
+          naming.patch(grant, instance.key, {
+            healthy: input.healthy,
+            ...(input.importMode && { isCopied: true }),
+          }),
           () => success,
         )
       }),

@@ -6,7 +6,7 @@ import {
   findTwin,
   resolveInstanceKey,
 } from '../../../core/nacos/find-instance.ts'
-import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
+import { optionalParam } from '../../../core/nacos/params.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import {
   parseInstanceUpdate,
@@ -23,6 +23,7 @@ import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { defaultInstanceKind } from '../../../core/nacos/switches.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import { DEFAULT_CLUSTER, instanceKey } from '../../../core/registry/ids.ts'
+import { parseImportMode } from '../../../core/nacos/parse-import.ts'
 import { isClosed } from '../../../core/registry/instance.ts'
 import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
@@ -48,12 +49,15 @@ export function registerEndpoint(
         ref,
         instance: parseInstance(params, limits.metadata, defaultInstanceKind(switches.current)),
         isFromLibrary: isClientLibrary(request.agent, request.header('client-version')),
-        isCopied: booleanParam(params, 'cairnImport', false),
+        importMode: parseImportMode(params),
       }
     },
     access: ({ ref, instance }) => keepsAlive(ref, instance),
-    handle: ({ instance, isFromLibrary, isCopied }, grant) =>
-      mapMaybePromise(naming.register(grant, instance, { isFromLibrary, isCopied }), () => success),
+    handle: ({ instance, isFromLibrary, importMode }, grant) =>
+      mapMaybePromise(
+        naming.register(grant, instance, { isFromLibrary, importMode }),
+        () => success,
+      ),
   })
 }
 

@@ -1,3 +1,4 @@
+import { parseImportMode } from '../../../core/nacos/parse-import.ts'
 import { parseNewService, parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
@@ -24,11 +25,15 @@ export function serviceEndpoints(
   const create = endpoint({
     route: 'POST /service',
     parse: ({ params }) => {
-      return { ref: parseServiceRef(params), settings: parseNewService(params, limits.metadata) }
+      return {
+        ref: parseServiceRef(params),
+        settings: parseNewService(params, limits.metadata),
+        importMode: parseImportMode(params),
+      }
     },
     access: writesService,
-    handle: ({ ref, settings }, grant) =>
-      mapMaybePromise(naming.services.createService(grant, settings), (outcome) => {
+    handle: ({ ref, settings, importMode }, grant) =>
+      mapMaybePromise(naming.services.createService(grant, settings, importMode), (outcome) => {
         if (outcome === 'created') return success
         return failure(21007, texts.serviceExists(groupedName(ref)))
       }),
@@ -36,11 +41,15 @@ export function serviceEndpoints(
   const update = endpoint({
     route: 'PUT /service',
     parse: ({ params }) => {
-      return { ref: parseServiceRef(params), settings: parseUpdate(params, limits.metadata) }
+      return {
+        ref: parseServiceRef(params),
+        settings: parseUpdate(params, limits.metadata),
+        importMode: parseImportMode(params),
+      }
     },
     access: writesService,
-    handle: ({ ref, settings }, grant) =>
-      mapMaybePromise(naming.services.replaceService(grant, settings), (outcome) => {
+    handle: ({ ref, settings, importMode }, grant) =>
+      mapMaybePromise(naming.services.replaceService(grant, settings, importMode), (outcome) => {
         return outcome === 'updated' ? success : missing(ref)
       }),
   })

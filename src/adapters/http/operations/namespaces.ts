@@ -1,3 +1,9 @@
+import { parseImportMode } from '../../../core/nacos/parse-import.ts'
+import {
+  checkImport,
+  digestNamespace,
+  revertsNamespace,
+} from '../../../core/registry/import-marks.ts'
 import {
   namespaceJson,
   namespacesJson,
@@ -9,6 +15,7 @@ import {
   parseFlag,
   type RequestParams,
 } from '../../../core/nacos/params.ts'
+import type { NewNamespace } from '../../../core/registry/namespaces.ts'
 import { parseNamespaceUpdate, parseNewNamespace } from '../../../core/nacos/parse-namespace.ts'
 import type { ResultCode } from '../../../core/nacos/result.ts'
 import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
@@ -74,6 +81,12 @@ interface NamespaceApiVersion {
   readonly parse: (request: ApiRequest) => NamespaceId
 }
 
+/** Marks the name and description as imported, if `cairn import nacos` sends them. */
+function withImportDigest<Input extends NewNamespace>(input: Input, params: RequestParams): Input {
+  if (parseImportMode(params) === undefined) return input
+  return { ...input, importDigest: digestNamespace(input) }
+}
+
 function writeEndpoints(
   { namespaces }: NamespaceDeps,
   path: `/${string}`,
@@ -82,7 +95,7 @@ function writeEndpoints(
   const done = wrap('true')
   const create = endpoint({
     route: `POST ${path}`,
-    parse: ({ params }) => parseNewNamespace(params),
+    parse: ({ params }) => withImportDigest(parseNewNamespace(params), params),
     access: admin,
     handle: (input, grant) =>
       mapMaybePromise(namespaces.create(grant, input), (outcome) => {
@@ -93,12 +106,16 @@ function writeEndpoints(
   const update = endpoint({
     route: `PUT ${path}`,
     parse: ({ params }) => ({
-      input: parseNamespaceUpdate(params),
+      input: withImportDigest(parseNamespaceUpdate(params), params),
+      importMode: parseImportMode(params),
       check: parsePrecondition(params),
     }),
     access: admin,
-    handle({ input, check }, grant) {
-      const outcome = namespaces.update(grant, input, (before) => check(before && { ...before }))
+    handle({ input, importMode, check }, grant) {
+      const outcome = namespaces.update(grant, input, (before) => {
+        check(before && { ...before })
+        checkImport(importMode, before !== undefined && revertsNamespace(before, input))
+      })
       return mapMaybePromise(outcome, () => done)
     },
   })

@@ -4,7 +4,6 @@ import type { ConfigVersion } from '../../../api/configs.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
 import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
-import { ContentChecker } from '../../../adapters/config-syntax/content-checker.ts'
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { explainIllegalName } from '../../../core/config/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -17,7 +16,7 @@ import { sanitizeForTerminal, formatJson, formatRows, type OutputRow } from '../
 import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
 import { syncToFile, watchConfig } from './watch.ts'
-import { ChangeReport, existsError, notFoundError, confirm } from '../changes.ts'
+import { ChangeReport, existsError, notFoundError } from '../changes.ts'
 import {
   deleteConfig,
   showConfig,
@@ -27,6 +26,7 @@ import {
 } from './details.ts'
 import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
+import { checkSyntax } from './syntax.ts'
 import { DeliveryWait } from './delivery.ts'
 import { warnOfPlainText } from './plain-text-warning.ts'
 import type {
@@ -39,8 +39,6 @@ import type {
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
-/** The largest file, in characters, whose syntax is checked. */
-const SYNTAX_CHECK_MAX = 2 ** 20
 /** Config attributes that a publish request clears unless it sends them again. */
 const PRESERVED_FIELDS = ['type', 'desc', 'use', 'effect', 'schema'] as const
 
@@ -115,8 +113,7 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
     }
     const { type } = context.args
     const content = readContent(file)
-    const published = await publish(context, dataId, content, type === undefined ? {} : { type })
-    await warnOfSyntax(context, { dataId, file }, asString(published.type), content)
+    await publish(context, dataId, content, type === undefined ? {} : { type }, { file })
     for (const change of await updateAttributes(context, dataId))
       context.writeStderr(`${sanitizeForTerminal(change)}\n`)
     return 0
@@ -177,9 +174,7 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
   async gray(context) {
     const { gray } = context.args
     assert(gray !== undefined, 'config gray has its own arguments')
-    const warn = (type: string, text: string): Promise<void> =>
-      warnOfSyntax(context, gray, type, text)
-    await runGray({ ...context, write: context.writeContent, warnOfSyntax: warn }, gray)
+    await runGray({ ...context, write: context.writeContent }, gray)
     return 0
   },
 }
@@ -214,15 +209,10 @@ async function diff(
 }
 
 async function edit(context: VerbContext, dataId: string): Promise<number> {
-  const { content, md5, type, encryptedDataKey } = await requireConfig(context.api, dataId)
+  const { content, md5, encryptedDataKey } = await requireConfig(context.api, dataId)
   if (encryptedDataKey) throw invalid(`${dataId} is encrypted, so only its clients can change it`)
   await editContent({ dataId, content: asString(content) }, context, async (draft) => {
-    const syntaxError = await findSyntaxError(asString(type), dataId, draft)
-    if (syntaxError !== undefined) {
-      context.writeStderr(`warning: ${dataId}:${syntaxError}\n`)
-      await confirm(context.args, context, 'Publish it anyway?')
-    }
-    await publish(context, dataId, draft, {}, asString(md5))
+    await publish(context, dataId, draft, {}, { baseMd5: asString(md5), file: dataId })
   })
   return 0
 }
@@ -294,35 +284,30 @@ function restoredAttributes(
   }
 }
 
-async function warnOfSyntax(
-  { writeStderr }: VerbContext,
-  { dataId, file }: { readonly dataId: string; readonly file: string },
-  type: string,
-  content: string,
-): Promise<void> {
-  const syntaxError = await findSyntaxError(type, dataId, content)
-  const source = file === '-' ? '<stdin>' : file
-  if (syntaxError !== undefined)
-    writeStderr(`warning: ${source}:${syntaxError}; the config was published anyway\n`)
-}
-
 async function requireConfig(api: ConfigApi, dataId: string): Promise<RawConfig> {
   const config = await api.find(dataId)
   if (config !== undefined) return config
   throw notFoundError('config', dataId, ` in ${api.scopeLabel}`)
 }
 
+interface ContentSource {
+  /** The MD5 of the content from which the new content was made, if known. */
+  readonly baseMd5?: string
+  /** The file that has the new content. Absent for an earlier version, whose syntax is accepted. */
+  readonly file?: string
+}
+
 /**
  * Publishes a config with compare-and-set on its MD5. Attributes that are not in `overrides` keep
- * their values. `baseMd5` is that of the content from which `content` was made, if known.
+ * their values.
  */
 async function publish(
   context: VerbContext,
   dataId: string,
   content: string,
   overrides: Form,
-  baseMd5?: string,
-): Promise<RawConfig> {
+  { baseMd5, file }: ContentSource = {},
+): Promise<void> {
   const { api, args, print, writeStderr } = context
   if (content.trim() === '') throw invalid('a config cannot be empty')
   const existing = (await api.find(dataId)) ?? {}
@@ -341,6 +326,9 @@ async function publish(
   const formerKey = asString(all.encryptedDataKey)
   const encryptedDataKey = existing.content === content ? formerKey : ''
   const form = { ...preserved, type, encryptedDataKey, ...overrides, dataId, content }
+  const before = casMd5 === '' ? undefined : { type, content: asString(existing.content) }
+  const subject = { dataId, published: before, draft: form }
+  const warning = file === undefined ? '' : await checkSyntax(context, { ...subject, file })
   await context.delivery?.begin(content)
   await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
@@ -353,23 +341,7 @@ async function publish(
   if (args.output === 'table') writeStderr(`${outcome} (version ${version})\n`)
   warnOfGrayReleases(context, dataId, details.gray)
   if (form.encryptedDataKey === '') warnOfPlainText({ writeStderr }, dataId, formerKey)
-  return published
-}
-
-/**
- * Returns the position and reason of a syntax error in a config's content. Returns undefined if the
- * content is valid or could not be checked, for example because the check timed out.
- */
-async function findSyntaxError(
-  type: string,
-  dataId: string,
-  text: string,
-): Promise<string | undefined> {
-  using checker = new ContentChecker(SYNTAX_CHECK_MAX)
-  const format = type === 'text' ? typeFromExtension(dataId) : type
-  const outcome = await checker.check(format, text)
-  if (typeof outcome === 'string') return undefined
-  return `${outcome.line}:${outcome.column}: not valid ${format}: ${outcome.reason}`
+  if (warning !== '') writeStderr(warning)
 }
 
 /** Returns the group filter for a search. Without `--group`, all groups match. */

@@ -12,8 +12,8 @@ const ARGUMENTS = {
 type Action = keyof typeof ARGUMENTS
 
 /** The flags that apply only to `cairn config gray`. */
-export const GRAY_FLAGS = ['tag', 'ips', 'beta', 'force'] as const
-export type GrayFlag = (typeof GRAY_FLAGS)[number]
+export const GRAY_FLAGS = ['tag', 'ips', 'beta'] as const
+export type GrayFlag = (typeof GRAY_FLAGS)[number] | 'force'
 
 /** Selects a tagged release, or the beta release if `tag` is undefined. */
 export interface GraySelector {
@@ -29,7 +29,6 @@ export interface GrayArgs {
   readonly file: string
   /** Undefined only for a `show` that lists all gray releases. */
   readonly selector: GraySelector | undefined
-  readonly isForced: boolean
 }
 
 /** Parses the arguments of `cairn config gray`. Returns an error message if they are invalid. */
@@ -44,9 +43,9 @@ export function parseGrayCommand(
   const selector = parseSelector(action, flags)
   if (typeof selector === 'string') return selector
   const [dataId = '', file = ''] = positionals
-  if (flags.has('force') && action !== 'promote')
-    return '--force applies only to config gray promote'
-  return { action, dataId, file, selector, isForced: isOn(flags, 'force') }
+  if (flags.has('force') && action !== 'promote' && action !== 'start')
+    return '--force applies only to config gray start and promote'
+  return { action, dataId, file, selector }
 }
 
 function parseSelector(

@@ -1,5 +1,5 @@
 import { CairnError } from '../../../kernel/errors.ts'
-import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
+import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 
 export type ImportOutcome = 'created' | 'changed' | 'same' | 'refused'
 
@@ -48,6 +48,7 @@ export type ImportKind = (typeof KINDS)[number]
 export class ImportReport {
   readonly #counts = new Map<ImportKind, Record<ImportOutcome, number>>()
   readonly #rejected: RejectedItem[] = []
+  readonly #edited: string[] = []
   readonly #skipped: SkippedService[] = []
   readonly #totals = new Map<ImportKind, Record<keyof Totals | 'missing', number>>()
   readonly #shortfalls: Shortfall[] = []
@@ -63,6 +64,11 @@ export class ImportReport {
   reject(kind: ImportKind, name: string, why: string): void {
     this.add(kind, 'refused')
     this.#rejected.push({ what: `${kind.slice(0, -1)} ${name}`, why: why.trim() })
+  }
+
+  /** Records an item that the import leaves alone, because somebody has changed it in Cairn. */
+  keepEdit(kind: ImportKind, name: string): void {
+    this.#edited.push(`${kind.slice(0, -1)} ${name}`)
   }
 
   skipEphemeral(service: string, instances: number): void {
@@ -103,7 +109,7 @@ export class ImportReport {
    * `CairnError`, records the item as rejected and returns false. An `unavailable` error or an
    * unexpected error is rethrown, which aborts the import.
    */
-  async attempt(kind: ImportKind, name: string, work: () => Promise<void>): Promise<boolean> {
+  async attempt(kind: ImportKind, name: string, work: () => Promise<unknown>): Promise<boolean> {
     this.#hasStarted = true
     try {
       await work()
@@ -125,7 +131,11 @@ export class ImportReport {
   }
 
   get isComplete(): boolean {
-    return this.#rejected.length === 0 && this.#shortfalls.length === 0
+    return !this.#hasFailures && this.#edited.length === 0
+  }
+
+  get #hasFailures(): boolean {
+    return this.#rejected.length > 0 || this.#shortfalls.length > 0
   }
 
   /** Formats the report. Totals are omitted if the import was interrupted. */
@@ -141,21 +151,25 @@ export class ImportReport {
       return counts === undefined ? [] : [{ what: kind, ...counts }]
     })
     const skipped = this.#skipped.toSorted((a, b) => (a.service < b.service ? -1 : 1))
+    const edited = this.#edited.toSorted()
     if (isJson) {
-      const all = { imported: rows, refused: this.#rejected, left: skipped }
+      const all = { imported: rows, refused: this.#rejected, edited, left: skipped }
       return formatJson({ ...all, totals, missing: this.#shortfalls, warnings, complete })
     }
     const reasons = this.#rejected.map(({ what, why }) => ({ rejected: what, reason: why }))
     const sections = [
       rows.length === 0 && complete ? 'nothing to import\n' : formatTable('', rows),
       formatTable('', reasons),
+      edited.length > 0
+        ? `${[EDITED_HEADING, ...edited.map(sanitizeForTerminal)].join('\n  ')}\n`
+        : '',
       formatTable(`${SKIPPED_HEADING}\n`, skipped),
       this.#counts.has('configs') ? `${GRAY_NOTE}\n` : '',
       this.#counts.has('instances') ? `${ORDER_NOTE}\n` : '',
       warnings.map((warning) => `warning: ${warning}\n`).join(''),
       formatTable('Compared with the source:\n', totals),
       formatTable('Missing:\n', this.#shortfalls),
-      complete || wasInterrupted ? '' : `${INCOMPLETE}\n`,
+      this.#hasFailures && !wasInterrupted ? `${INCOMPLETE}\n` : '',
     ]
     return sections.filter(Boolean).join('\n')
   }
@@ -168,6 +182,9 @@ function formatTable(heading: string, rows: readonly OutputRow[]): string {
 const HEADINGS = { what: 'kind', same: 'unchanged', refused: 'rejected' }
 
 const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the command again.'
+
+const EDITED_HEADING =
+  'Skipped, because they were changed in Cairn. To overwrite them, add --force:'
 
 const GRAY_NOTE =
   'Beta and tagged releases of configs are not imported.\n' +

@@ -71,7 +71,7 @@ const PARTIAL = 'The import is partial. Run the same command again to copy the r
  * copies only the differences.
  */
 export async function runImport(
-  { from, isJson }: ImportArgs,
+  { from, isJson, isForced }: ImportArgs,
   context: Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'waitForSignal'>,
   progress: Progress,
 ): Promise<number> {
@@ -85,7 +85,7 @@ export async function runImport(
     errorWithAdvice,
     requests.signal,
   )
-  const importer = new Importer(target, progress)
+  const importer = new Importer(target, progress, isForced)
   const { report } = importer
   using resources = new DisposableStack()
   // The sockets and timers of the gRPC client do not keep the process alive.
@@ -108,7 +108,7 @@ export async function runImport(
     if (await isCairn(source, session)) importer.cairnSource = session
     const reportGray = createGrayReporter(source, session, report)
     await importer.addServer(source, namespaces, queryContent, reportGray)
-    if (includesUsers) await copyUsers(session, target, report)
+    if (includesUsers) await copyUsers(session, target, report, isForced)
   }
   const interrupted = context.waitForSignal().then(() => {
     throw new CairnError('unavailable', 'interrupted by a signal')
@@ -135,8 +135,11 @@ class Importer {
   readonly #server: NacosHttpSession
   readonly #target: NacosReadApi
   readonly #progress: Progress
+  /** The parameters with which the server tells the import's writes from edits. */
+  readonly #marks: Form
 
-  constructor(server: NacosHttpSession, progress: Progress) {
+  constructor(server: NacosHttpSession, progress: Progress, isForced: boolean) {
+    this.#marks = { cairnImport: 'true', force: String(isForced) }
     this.#server = server
     this.#target = new NacosV1(server)
     this.#progress = progress
@@ -247,7 +250,7 @@ class Importer {
       const current = existing.find(hasId)
       // If only the ID is known, leave an existing namespace unchanged.
       const desired = sourceNamespaces.find(hasId) ?? current ?? namespaceForm({ namespace: id })
-      const put = (): Promise<void> => this.#put('namespaces', desired, current)
+      const put = (): Promise<boolean> => this.#put('namespaces', id, desired, current)
       if (await this.report.attempt('namespaces', id, put)) imported++
     }
     // The public namespace always exists.
@@ -257,7 +260,7 @@ class Importer {
 
   /**
    * Copies one config to the destination server. Returns true if the destination has the config
-   * afterwards.
+   * afterwards, or keeps an edit of it.
    */
   async #copyConfig(
     name: RemoteConfigName,
@@ -265,8 +268,8 @@ class Importer {
   ): Promise<boolean> {
     const { tenant, group, dataId } = name
     const path = [tenant, group, dataId].join('/')
-    let isImported = false
-    await this.report.attempt('configs', path, async () => {
+    let isListed = false
+    const isDone = await this.report.attempt('configs', path, async () => {
       const desired = await read()
       // The config was deleted after it was listed.
       if (desired === undefined) return
@@ -277,15 +280,15 @@ class Importer {
       if (lacksKey && isEncrypted && existing?.['content'] !== desired['content']) {
         throw invalid('the existing config is encrypted, and archives have no data keys: use --url')
       }
-      await this.#put('configs', desired, existing)
-      isImported = true
+      isListed = true
+      if (!(await this.#put('configs', path, desired, existing))) return
       if (lacksKey && !isEncrypted && isCipherId(dataId)) {
         this.report.warn(`config ${path} ${DECRYPTED}`)
       } else if (desired['encryptedDataKey'] && this.cairnSource === undefined) {
         this.report.warn(`config ${path} ${NOT_DECRYPTED}`)
       }
     })
-    return isImported
+    return isDone && isListed
   }
 
   async #copyService(source: NacosReadApi, tally: ServiceTally): Promise<void> {
@@ -311,19 +314,19 @@ class Importer {
         tally.outcome = 'skipped'
         return
       }
-      if (isDeclared(desired)) await this.#putService(settings, existing?.settings)
+      if (isDeclared(desired)) await this.#putService(path, settings, existing?.settings)
       // Copy the clusters first, or the instances would briefly get the wrong health check.
       for (const cluster of clusters) {
         const { clusterName = '' } = cluster
         const current = existing?.clusters.find((other) => other['clusterName'] === clusterName)
         if (current === undefined && !hasChecks(cluster)) continue
         const isSame = current !== undefined && isSubset(withoutPassword(cluster), current)
-        await this.report.attempt('clusters', `${path} ${clusterName}`, async () => {
+        const label = `${path} ${clusterName}`
+        await this.report.attempt('clusters', label, async () => {
           // Cairn does not return the password of a check, so it cannot be compared.
-          if (isSame && !isSubset(cluster, current)) {
-            await this.#server.send('PUT', CALLS.clusters[0], cluster)
-          }
-          return this.#put('clusters', cluster, isSame ? cluster : current)
+          const hasPassword = isSame && !isSubset(cluster, current)
+          if (hasPassword && !(await this.#send('clusters', label, 'PUT', cluster))) return
+          await this.#put('clusters', label, cluster, isSame ? cluster : current)
         })
       }
       const unchecked = new Set(clusters.filter((c) => !isChecked(c)).map((c) => c['clusterName']))
@@ -332,12 +335,9 @@ class Importer {
           (other) => instanceLabel(other) === instanceLabel(instance),
         )
         const hasHealthChecks = !unchecked.has(instance['clusterName'])
-        const isImported = await this.report.attempt(
-          'instances',
-          `${path} ${instanceLabel(instance)}`,
-          () => {
-            return this.#putInstance(instance, current, hasHealthChecks)
-          },
+        const label = `${path} ${instanceLabel(instance)}`
+        const isImported = await this.report.attempt('instances', label, () =>
+          this.#putInstance(label, instance, current, hasHealthChecks),
         )
         if (isImported) tally.imported++
       }
@@ -346,9 +346,9 @@ class Importer {
   }
 
   /** Creates or updates a service, and keeps the DNS settings that only the destination has. */
-  #putService(desired: Form, existing: Form | undefined): Promise<void> {
+  #putService(path: string, desired: Form, existing: Form | undefined): Promise<boolean> {
     const merged = sortedJson({ ...dnsMetadataOf(existing), ...metadataOf(desired) })
-    return this.#put('services', { ...desired, metadata: merged }, existing)
+    return this.#put('services', path, { ...desired, metadata: merged }, existing)
   }
 
   /**
@@ -356,32 +356,51 @@ class Importer {
    * from the source only if the instance is new or its cluster has no health checks.
    */
   async #putInstance(
+    label: string,
     desired: Form,
     existing: Form | undefined,
     hasHealthChecks: boolean,
   ): Promise<void> {
-    if (existing !== undefined && hasHealthChecks)
-      return this.#put('instances', withoutHealth(desired), existing)
+    const form = existing !== undefined && hasHealthChecks ? withoutHealth(desired) : desired
+    if (!(await this.#put('instances', label, form, existing))) return
     // An update of an instance ignores `healthy`.
-    if (existing !== undefined && existing['healthy'] !== desired['healthy']) {
-      await this.#server.send('PUT', '/v1/ns/health/instance', desired)
+    if (existing !== undefined && !hasHealthChecks && existing['healthy'] !== desired['healthy']) {
+      await this.#server.send('PUT', '/v1/ns/health/instance', { ...desired, ...this.#marks })
     }
-    return this.#put('instances', desired, existing)
   }
 
-  async #put(kind: DataKind, desired: Form, existing: Form | undefined): Promise<void> {
+  /** Creates or updates an item. Returns false if the item stays as somebody has edited it. */
+  async #put(
+    kind: DataKind,
+    name: string,
+    desired: Form,
+    existing: Form | undefined,
+  ): Promise<boolean> {
     if (existing !== undefined && isSubset(desired, existing)) {
       this.report.add(kind, 'same')
-      return
+      return true
     }
-    const [path, create, update] = CALLS[kind]
+    const [, create, update] = CALLS[kind]
     const form = { ...existing, ...desired, src_user: userName() }
-    if (kind === 'instances') form.cairnImport = 'true'
     if (kind === 'instances' && existing !== undefined)
       form.metadata = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
-    const response = await this.#server.send(existing === undefined ? create : update, path, form)
-    if (response === 'false') throw invalid('Cairn does not allow this name')
+    if (!(await this.#send(kind, name, existing === undefined ? create : update, form)))
+      return false
     this.report.add(kind, existing === undefined ? 'created' : 'changed')
+    return true
+  }
+
+  /** Returns false, and names the item in the report, if the server refuses to revert an edit. */
+  async #send(kind: DataKind, name: string, method: WriteMethod, form: Form): Promise<boolean> {
+    try {
+      const response = await this.#server.send(method, CALLS[kind][0], { ...form, ...this.#marks })
+      if (response === 'false') throw invalid('Cairn does not allow this name')
+      return true
+    } catch (error) {
+      if (!(error instanceof CairnError) || error.reason !== 'edited') throw error
+      this.report.keepEdit(kind, name)
+      return false
+    }
   }
 
   async #run(jobs: readonly Job[]): Promise<void> {

@@ -15,7 +15,15 @@ import {
   valueFlag,
 } from '../define-command.ts'
 
-type ImportFlag = GrpcFlag | 'url' | 'zip' | 'username' | 'password' | 'namespace' | 'users'
+type ImportFlag =
+  | GrpcFlag
+  | 'url'
+  | 'zip'
+  | 'username'
+  | 'password'
+  | 'namespace'
+  | 'users'
+  | 'force'
 
 export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
   name: 'import',
@@ -35,6 +43,7 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
       'also import users, passwords, roles and permissions; requires a Nacos administrator',
     ),
     namespace: valueFlag('A,B', 'import only these namespaces; with --zip, the target namespace'),
+    force: switchFlag('also overwrite what has been changed in Cairn'),
     ...GRPC_FLAGS,
     ...OUTPUT_FLAG,
   },
@@ -51,6 +60,8 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
 export interface ImportArgs {
   readonly from: NacosServer | Archive
   readonly isJson: boolean
+  /** True to overwrite what has been changed in Cairn. */
+  readonly isForced: boolean
 }
 
 interface NacosServer {
@@ -86,10 +97,15 @@ export function parseImportCommand(
   const args = parseArguments(IMPORT_USAGE, positionals, flags)
   if (typeof args === 'string') return args
   const isJson = args.output === 'json'
+  const isForced = isOn(flags, 'force')
   const namespace = flags.get('namespace')
   if (/^(?:jdbc:|mysql:)|\.sql(?:\.gz)?$/i.test(url)) return `--url: ${SQL_DUMP_ADVICE}`
   if (url === '') {
-    return { isJson, from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') } }
+    return {
+      isJson,
+      isForced,
+      from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') },
+    }
   }
   const serverUrl = parseServerUrl(url)
   if (serverUrl === undefined) return `--url is not a URL: ${url}`
@@ -104,6 +120,7 @@ export function parseImportCommand(
   const hasUsers = isOn(flags, 'users')
   return {
     isJson,
+    isForced,
     from: {
       kind: 'server',
       url: serverUrl,

@@ -39,16 +39,18 @@ type AuthKind = keyof typeof KINDS
 /** Permissions on what Cairn does not have: AI resources, and routes or pages of Nacos. */
 const FOREIGN_RESOURCE = /^(?:\/|console\/|[^:]*:[^:]*:ai\/)/
 
-type Outcome = 'created' | 'same' | 'skipped'
+/** `revoked` is the outcome for a record that somebody has deleted or revoked in Cairn. */
+type Outcome = 'created' | 'same' | 'skipped' | 'revoked'
 
 /**
  * Copies users with their password hashes, roles and permissions. Existing records are left
- * unchanged.
+ * unchanged. What was deleted or revoked in Cairn stays so, unless `isForced` is set.
  */
 export async function copyUsers(
   from: NacosHttpSession,
   to: NacosHttpSession,
   report: ImportReport,
+  isForced: boolean,
 ): Promise<void> {
   const lists = new Map<AuthKind, readonly RawAuthRecord[]>()
   for (const kind of ['users', 'roles', 'permissions'] as const) {
@@ -62,6 +64,7 @@ export async function copyUsers(
   const copier = new AccountCopier(to, report, {
     users: await to.call('GET /users'),
     permissions: await listAll(to, 'permissions'),
+    removals: isForced ? new Set() : await readRemovals(to),
     sourceUsers: new Set(lists.get('users')?.map(({ username }) => asString(username))),
     sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
   })
@@ -70,8 +73,9 @@ export async function copyUsers(
     for (const [name, item] of new Map(listed.map((entry) => [nameOf(kind, entry), entry]))) {
       await report.attempt(kind, name, async () => {
         const outcome = await copier[kind](item)
-        if (outcome !== 'skipped') report.add(kind, outcome)
-        totals[outcome === 'skipped' ? outcome : 'imported']++
+        if (outcome === 'revoked') report.keepEdit(kind, name)
+        else if (outcome !== 'skipped') report.add(kind, outcome)
+        totals[outcome === 'skipped' || outcome === 'revoked' ? 'skipped' : 'imported']++
       })
     }
     const source = totalOf(await readPage(from, kind, 1))
@@ -81,7 +85,25 @@ export async function copyUsers(
   copier.warnOfExtraPermissions()
 }
 
+/**
+ * Returns the changes in the audit log, as in `role_taken shop buyers`. Omits the deletion of a
+ * user or role that has been created again, so that it can get new roles or permissions.
+ */
+async function readRemovals(server: NacosHttpSession): Promise<ReadonlySet<string>> {
+  const { changes } = await server.call('GET /access/changes')
+  const removals = new Set<string>()
+  for (const { what, subject } of changes.toReversed()) {
+    const [name] = subject.split(' ')
+    if (what === 'account_created') removals.delete(`account_removed ${name}`)
+    else if (what === 'right_given') removals.delete(`role_removed ${name}`)
+    else removals.add(`${what} ${subject}`)
+  }
+  return removals
+}
+
 interface InitialState {
+  /** The result of `readRemovals`. It matters only for what Cairn lacks now. */
+  readonly removals: ReadonlySet<string>
   /** The users and permissions of Cairn before the import. */
   readonly users: readonly User[]
   readonly permissions: readonly RawAuthRecord[]
@@ -116,6 +138,7 @@ class AccountCopier {
     const name = checkUserName(asString(username))
     const existing = this.#users.get(name)
     if (existing === undefined) {
+      if (this.#wasRemoved(`account_removed ${name}`)) return 'revoked'
       await createUser(this.#to, name, asString(password), this.#report)
       return 'created'
     }
@@ -140,6 +163,11 @@ class AccountCopier {
     const shownRole = role === NACOS_ADMIN_ROLE ? ADMIN_ROLE : role
     this.#seenAssignments.add(`${shownRole} ${username}`)
     if (held.includes(shownRole)) return 'same'
+    const revocation =
+      shownRole === ADMIN_ROLE
+        ? `administrator_removed ${username}`
+        : `role_taken ${username} ${role}`
+    if (this.#wasRemoved(revocation, `account_removed ${username}`)) return 'revoked'
     if (existing !== undefined && isNative(existing) && !held.includes(ADMIN_ROLE)) {
       const command = formatCommand('role grant', [username, shownRole])
       const advice = `If both are the same user, run: ${command}`
@@ -160,6 +188,8 @@ class AccountCopier {
     const form: Form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
     const name = nameOf('permissions', form)
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
+    const revocation = `right_taken ${role} ${form.resource} ${form.action}`
+    if (!exists && this.#wasRemoved(revocation, `role_removed ${role}`)) return 'revoked'
     // Cairn's own API also accepts a permission for a role that currently has no users.
     if (!exists) {
       await this.#to.call('POST /roles/rights', form)
@@ -209,6 +239,10 @@ class AccountCopier {
       `role ${role} already exists in Cairn and gains the permission ${permission}, ` +
         `which now also applies to: ${holders.join(', ')}`,
     )
+  }
+
+  #wasRemoved(...changes: readonly string[]): boolean {
+    return changes.some((change) => this.#initial.removals.has(change))
   }
 
   #roleOf({ role }: RawAuthRecord): string {

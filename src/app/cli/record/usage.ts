@@ -58,6 +58,7 @@ type ZoneFlag =
   | 'soa'
   | 'serial'
   | 'keep-records'
+  | 'delete-records'
   | 'names'
   | 'types'
   | 'transfer'
@@ -117,7 +118,9 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
         domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
         owner: valueFlag('LABEL', 'record LABEL as the owner of the imported records'),
         prune: switchFlag("also delete this owner's records that the files no longer list"),
-        force: switchFlag('replace records that differ and have another owner, or none'),
+        force: switchFlag(
+          'also replace or prune edited records, and replace those of other owners',
+        ),
         'exit-code': switchFlag('with --dry-run, exit 1 if the import would change something'),
         ...WRITE_FLAGS,
         ...YES_FLAG,
@@ -213,9 +216,10 @@ export const ZONE_NOUN: CommandUsage<ZoneVerb, ZoneFlag> = defineCommand({
     },
     delete: {
       synopsis: 'ZONE',
-      summary: 'delete a zone and its records',
+      summary: 'delete a zone, and keep or delete its records',
       flags: {
         'keep-records': switchFlag('keep the records, and forward the other names again'),
+        'delete-records': switchFlag('also delete all records of the zone'),
         ...WRITE_FLAGS,
         ...YES_FLAG,
       },
@@ -272,5 +276,16 @@ export function parseRecordCommand(
   if (isOn(flags, 'exit-code') && !isOn(flags, 'dry-run')) return '--exit-code requires --dry-run'
   return flags.has('identity') && !flags.has('from-backup')
     ? '--identity requires --from-backup'
+    : args
+}
+
+export function parseZoneCommand(
+  words: readonly string[],
+  flags: FlagValues<string>,
+): ZoneArgs | string {
+  const args = parseArguments(ZONE_NOUN, words, flags)
+  if (typeof args === 'string') return args
+  return isOn(flags, 'keep-records') && isOn(flags, 'delete-records')
+    ? 'use either --keep-records or --delete-records'
     : args
 }

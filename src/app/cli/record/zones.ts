@@ -1,10 +1,12 @@
 import type { ZoneJson, RecordChangeResponse } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
+import { CairnError } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { countOf, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { isOn } from '../flags.ts'
-import { formatObject, formatRows } from '../format-output.ts'
+import { RiskError } from '../exit-codes.ts'
+import { booleanFlag, isOn } from '../flags.ts'
+import { formatObject, formatRows, sanitizeForTerminal } from '../format-output.ts'
 import { setKey, addKey, deleteKey, fetchKeys, listKeys } from './keys.ts'
 import { reportOutcome, sendChange, isInteractive, type Confirm } from './report.ts'
 import { confirmNewZones } from './upstream.ts'
@@ -95,13 +97,12 @@ async function put(args: ZoneArgs, context: ClientCommandContext): Promise<numbe
   )
 }
 
+/**
+ * Deletes a zone. The server refuses a zone that has records until it is told what to do with them.
+ * On a terminal, the command then asks whether to delete them.
+ */
 async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
-  const {
-    positionals: [name = ''],
-    flags,
-  } = args
-  const keepRecords = String(isOn(flags, 'keep-records'))
-  const request = ['DELETE /zone', { name, keepRecords }] as const
+  const [name = ''] = args.positionals
   const apex = parseZoneName(name)
   const keys = (await fetchKeys(context.url)).flatMap((key) =>
     key.zones.includes(apex) ? key.name : [],
@@ -116,5 +117,18 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
     if (removed + keys.length > 0) await confirm(question + effect)
   }
   const onPreview = isInteractive(args, context) && ask
-  return reportOutcome(args, context, await sendChange(args, context, request, { onPreview }))
+  const send = (keepsRecords: boolean | undefined): Promise<RecordChangeResponse> => {
+    const form = { name, ...(keepsRecords !== undefined && { keepRecords: String(keepsRecords) }) }
+    return sendChange(args, context, ['DELETE /zone', form], { onPreview })
+  }
+  const choice = isOn(args.flags, 'delete-records')
+    ? false
+    : booleanFlag(args.flags, 'keep-records')
+  const outcome = await send(choice).catch((error: unknown) => {
+    if (!(error instanceof CairnError) || error.reason !== 'zone_has_records') throw error
+    if (onPreview !== false) return send(false)
+    const advice = 'To keep them, add --keep-records. To delete them, add --delete-records.'
+    throw new RiskError(`${sanitizeForTerminal(error.message)}\nNothing was changed. ${advice}`)
+  })
+  return reportOutcome(args, context, outcome)
 }

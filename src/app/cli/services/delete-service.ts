@@ -3,16 +3,20 @@ import { Guard } from '../guard.ts'
 import { toRiskFields } from '../risks.ts'
 import { warnOfOwners } from './owner-warnings.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { formatCommand } from '../../../kernel/command-line.ts'
 import { hasCode } from '../../../kernel/errors.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import { ChangeReport, countOf, reportDryRun } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { EXIT } from '../exit-codes.ts'
 import { isOn } from '../flags.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { serviceParams } from './instance-params.ts'
 import { fetchServices } from './list.ts'
 import { requireService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+
+const DEFAULT_SCOPE = { namespace: 'public', group: 'DEFAULT_GROUP' } as const
 
 /** Runs `cairn service delete`. */
 export async function deleteService(
@@ -25,10 +29,8 @@ export async function deleteService(
     return undefined
   })
   if (args.alias !== undefined) {
-    const target = `the service ${args.name}${service === undefined ? '' : ` (${service.dns})`}`
-    const effect = 'This command deletes that service, not the alias; see cairn record delete'
-    const note = `note: ${args.alias} is an alias that leads to ${target}. ${effect}`
-    context.writeStderr(`${sanitizeForTerminal(note)}\n`)
+    context.writeStderr(describeAlias(args, args.alias))
+    return EXIT.WRONG_USAGE
   }
   warnOfOwners(
     context,
@@ -56,6 +58,20 @@ export async function deleteService(
   const report = new ChangeReport(args, context)
   for (const subject of listSubjects(response)) report.add(`deleted ${subject}`)
   return report.finish(toRiskFields(response))
+}
+
+/** An alias names a record, and only leads to a service. Either may be what the user means. */
+function describeAlias({ name, flags }: ServiceArgs, alias: string): string {
+  const scope = (['namespace', 'group'] as const)
+    .map((flag) => [flag, flags.get(flag) ?? ''] as const)
+    .filter(([flag, value]) => value !== '' && value !== DEFAULT_SCOPE[flag])
+  const deleteTarget = formatCommand('service delete', [name], Object.fromEntries(scope))
+  const lines = [
+    `cairn: ${alias} is an alias that leads to the service ${name}; nothing was deleted`,
+    `  To delete the alias:   ${formatCommand('record delete', [alias])}`,
+    `  To delete the service: ${deleteTarget}`,
+  ]
+  return lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')
 }
 
 /** A service that has left the registry is listed while it is down. Deleting it ends the outage. */

@@ -1,6 +1,6 @@
 import { legacyHookDecode } from '@exodus/bytes/encoding-browser.js'
 import { useState } from 'preact/hooks'
-import type { RecordImportResponse } from '../../../api/records.ts'
+import type { RecordChangeJson, RecordImportResponse } from '../../../api/records.ts'
 import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
 import { displayName, importRecords, PREVIEW, report } from './actions.ts'
 import { recordTexts } from './texts.ts'
@@ -18,7 +18,7 @@ interface Props {
 /** Submitting shows a preview, and submitting the same input again imports it. */
 export function ImportRecordsDialog({ onClose, refetch }: Props) {
   const texts = recordTexts()
-  const [input, setInput] = useState({ content: '', domain: '', origin: '' })
+  const [input, setInput] = useState({ content: '', domain: '', origin: '', force: false })
   const [previewed, setPreviewed] = useState<{ input: object; result: RecordImportResponse }>()
   const preview = previewed?.input === input ? previewed.result : undefined
   const save = async (): Promise<unknown> => {
@@ -45,7 +45,7 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
       title={texts.importTitle}
       confirmText={preview === undefined ? texts.preview : texts.import}
       isReady={input.content !== '' && preview?.changed !== false}
-      isDestructive={(preview?.counts.changed ?? 0) > 0}
+      isDestructive={preview !== undefined && preview.counts.changed + preview.counts.removed > 0}
       save={save}
       onClose={onClose}
     >
@@ -71,6 +71,9 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
         value={input.domain}
         onInput={({ currentTarget }) => setInput({ ...input, domain: currentTarget.value })}
       />
+      {(input.force || (previewed?.result.keptEdits ?? 0) > 0) && (
+        <ForceField isOn={input.force} onChange={(force) => setInput({ ...input, force })} />
+      )}
       <div role="status">
         {preview && <Preview {...preview} />}
         <WarningList warnings={describeRisks(preview)} />
@@ -79,21 +82,41 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
   )
 }
 
+function ForceField({ isOn, onChange }: { isOn: boolean; onChange: (isOn: boolean) => void }) {
+  return (
+    <label class="checkbox-field">
+      <input
+        type="checkbox"
+        checked={isOn}
+        onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+      />
+      {recordTexts().overwriteEdits}
+    </label>
+  )
+}
+
 /** Leaves out what changes with each lookup, such as the last client of a name. */
 function fingerprintOf({ changes, counts, notes, risks }: RecordImportResponse): string {
   return JSON.stringify([changes, counts, notes, risks?.map(({ kind, name }) => [kind, name])])
 }
 
-function Preview({ changed, changes, counts, skippedLines, notes }: RecordImportResponse) {
+/** Deletions matter most, and then replaced values, so these must not be cut off. */
+function rankOf({ from, to }: RecordChangeJson): number {
+  if (to === '') return 0
+  return from === '' ? 2 : 1
+}
+
+function Preview(preview: RecordImportResponse) {
+  const { changed, changes, counts, skippedLines, keptEdits, notes } = preview
   const texts = recordTexts()
   const zones = changes.filter(({ type, from }) => type === 'zone' && from === '')
   const warnings = [...zones.map(({ name }) => texts.newZone(displayName(name))), ...notes]
-  // Replaced values matter most, and must not be cut off.
-  const rows = changes.toSorted((a, b) => Number(a.from === '') - Number(b.from === ''))
+  const rows = changes.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
     <div class="record-preview">
       <p>
-        {changed ? texts.counts(counts.added, counts.changed) : texts.nothingNew}{' '}
+        {changed ? texts.counts(counts.added, counts.changed, counts.removed) : texts.nothingNew}{' '}
+        {keptEdits > 0 && `${texts.keptEdits(keptEdits)} `}
         {skippedLines > 0 && texts.skipped(skippedLines)}
       </p>
       {warnings.length > 0 && <p class="note warn">{warnings.join('\n')}</p>}
@@ -101,7 +124,7 @@ function Preview({ changed, changes, counts, skippedLines, notes }: RecordImport
         <ul class="mono" tabIndex={0} aria-label={texts.changes}>
           {rows.slice(0, PREVIEWED_MAX).map(({ name, type, from, to }) => (
             <li key={`${name} ${type}`}>
-              {`${displayName(name)} ${type === 'zone' ? texts.zone : type} ${to}`}
+              {`${displayName(name)} ${type === 'zone' ? texts.zone : type} ${to || texts.toDelete}`}
               {from !== '' && <span class="quiet">{`, ${texts.before} ${from}`}</span>}
             </li>
           ))}

@@ -78,8 +78,13 @@ export const recordTexts = defineTexts(
     domain: 'Domain for short names (optional)',
     preview: 'Preview',
     changes: 'Changes',
-    counts: (added: number, changed: number) =>
-      `${plural(added, 'record set', 'record sets')} to add, ${number(changed)} to change.`,
+    counts: (added: number, changed: number, removed: number) =>
+      `${plural(added, 'record set', 'record sets')} to add, ${number(changed)} to change` +
+      (removed > 0 ? `, ${number(removed)} to delete.` : '.'),
+    keptEdits: (count: number) =>
+      `The import skips ${plural(count, 'record set', 'record sets')} that somebody has edited.`,
+    overwriteEdits: 'Overwrite edited records, and those of other owners',
+    toDelete: 'will be deleted',
     nothingNew: 'The file changes nothing.',
     skipped: (lines: number) =>
       `${plural(lines, 'line', 'lines')} with a local address or a setting skipped.`,
@@ -165,7 +170,12 @@ export const recordTexts = defineTexts(
     domain: '短名称的域（可选）',
     preview: '预览',
     changes: '变更',
-    counts: (added, changed) => `将添加 ${number(added)} 个记录集，修改 ${number(changed)} 个。`,
+    counts: (added, changed, removed) =>
+      `将添加 ${number(added)} 个记录集，修改 ${number(changed)} 个` +
+      (removed > 0 ? `，删除 ${number(removed)} 个。` : '。'),
+    keptEdits: (count) => `导入将跳过 ${number(count)} 个被编辑过的记录集。`,
+    overwriteEdits: '覆盖被编辑过的记录和其他所有者的记录',
+    toDelete: '将被删除',
     nothingNew: '该文件不会带来任何变更。',
     skipped: (lines) => `已跳过 ${number(lines)} 行本地地址或设置项。`,
     newZone: (zone) => `Cairn 将不再转发 ${zone}，仅使用自己的记录应答。`,

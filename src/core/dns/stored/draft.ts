@@ -6,6 +6,7 @@ import {
   listClaimedNames,
   findSet,
   HEAD_KEY,
+  isEditedSet,
   isSameEntry,
   listClaims,
   compareTypes,
@@ -96,13 +97,18 @@ export class RecordDraft {
   put(name: string, unsorted: readonly RecordSet[]): void {
     const sets = unsorted.toSorted(compareTypes)
     const current = this.setsOf(name)
-    if (listSetChanges(name, current, sets).length === 0) return
+    const isVisible = listSetChanges(name, current, sets).length > 0
+    if (!isVisible && hasSameMarks(current, sets)) return
     this.#addedRecords += countValues(sets) - countValues(current)
     this.#addedLength += lengthOf(name, sets) - lengthOf(name, current)
     const { before } = this.#names.get(name) ?? { before: this.tree.nodes.get(name)?.entry }
     const after = sets.length === 0 ? undefined : { since: this.number, ...before, sets }
-    if (listSetChanges(name, before?.sets, sets).length === 0) this.#names.delete(name)
+    const isUndone =
+      listSetChanges(name, before?.sets, sets).length === 0 && hasSameMarks(before?.sets, sets)
+    if (isUndone) this.#names.delete(name)
     else this.#names.set(name, { before, after })
+    // A mark changes no answer, so secondaries need no new serial for it.
+    if (!isVisible) return
     this.#touch(name)
     const claims = [listClaims(name, current), listClaims(name, sets)] as const
     if (!isSameEntry(...claims)) for (const [target] of claims.flat()) this.#touch(target)
@@ -203,6 +209,14 @@ export function listSetChanges(
   return [...types]
     .map((type) => ({ name, type, before: findSet(from, type), after: findSet(to, type) }))
     .filter(({ before, after }) => !isSameSet(before, after))
+}
+
+/** Returns true if the same sets count as edited in two lists that have the same types. */
+function hasSameMarks(
+  before: readonly RecordSet[] | undefined,
+  after: readonly RecordSet[],
+): boolean {
+  return after.every((set) => isEditedSet(set) === isEditedSet(findSet(before, set.type) ?? set))
 }
 
 function isSameSet(a: RecordSet | undefined, b: RecordSet | undefined): boolean {

@@ -1,8 +1,16 @@
 /** The changes of single record sets, which commands, the console and dynamic updates share. */
 import { invalid } from '../../../kernel/errors.ts'
 import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
-import type { RecordDraft } from './draft.ts'
-import { findSet, hasShortName, serialIn, withSerial, type RecordSet } from './storage-format.ts'
+import { hasSameRecords, type RecordDraft } from './draft.ts'
+import {
+  findSet,
+  hasShortName,
+  isEditedSet,
+  markSet,
+  serialIn,
+  withSerial,
+  type RecordSet,
+} from './storage-format.ts'
 import {
   checkStorableType,
   DEFAULT_RECORD_TTL,
@@ -70,7 +78,7 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
     (set) => set !== before && !(action === 'set' && replacesType(type, set.type)),
   )
   const all = after === undefined ? others : [...others, after]
-  if (action === 'delete' || !mayHaveShortName(type)) return draft.put(name, all)
+  if (action === 'delete' || !mayHaveShortName(type)) return putEdited(draft, name, all)
   const isKept = hasShortName(
     before === undefined ? sets : sets.filter((set) => !others.includes(set)),
   )
@@ -80,7 +88,18 @@ export function applyEdit(draft: RecordDraft, edit: RecordEdit): void {
     set === after || (edit.hasShortName !== undefined && mayHaveShortName(set.type))
       ? { ...set, short }
       : set
-  draft.put(name, all.map(withShort))
+  putEdited(draft, name, all.map(withShort))
+}
+
+/** Replaces a name's sets, and marks those that differ, so that no import reverts the edit. */
+function putEdited(draft: RecordDraft, name: string, sets: readonly RecordSet[]): void {
+  const stored = draft.tree.nodes.get(name)?.entry?.sets
+  const withMark = (set: RecordSet): RecordSet => {
+    const before = findSet(stored, set.type)
+    const isSame = before !== undefined && before.owner === set.owner && hasSameRecords(before, set)
+    return markSet(set, isSame ? isEditedSet(before) : true)
+  }
+  draft.put(name, sets.map(withMark))
 }
 
 export function mayHaveShortName(type: number): boolean {

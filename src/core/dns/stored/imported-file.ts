@@ -2,6 +2,7 @@ import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { ZoneDiagnostics } from '../zone-file/diagnostics.ts'
 import type { RecordSet } from './storage-format.ts'
 import { SET_VALUES_MAX } from './values.ts'
+import { typeName } from '../rdata/type-names.ts'
 import { TYPE } from '../protocol.ts'
 
 /** The number of errors, of notes, and of kinds of skipped lines that a response lists. */
@@ -55,6 +56,8 @@ export class ImportedFile {
   readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
   /** The lines whose address means nothing to other hosts, or that are settings of dnsmasq. */
   skippedLines = 0
+  /** The number of edited sets that the import leaves alone. */
+  keptEdits = 0
   /** True if a DHCP server has written some of the records. */
   hasLeases = false
   /** The records of this file and of the import's earlier files. */
@@ -135,6 +138,12 @@ export class ImportedFile {
 
   note(line: number, message: string): void {
     this.notes.add({ line, column: 1 }, message)
+  }
+
+  /** Notes that the import leaves a stored set alone, because somebody has edited it. */
+  keepEdit(line: number, name: string, { type }: RecordSet, change: 'replaced' | 'pruned'): void {
+    this.keptEdits++
+    this.note(line, `${name} ${typeName(type)} was edited in Cairn, and is not ${change}`)
   }
 
   /** Notes a skipped line. The lines of one kind share the first one's note, which counts them. */

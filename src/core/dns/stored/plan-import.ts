@@ -1,9 +1,29 @@
-/** Compares imported files with the stored records, and checks them whole before any write. */
+/**
+ * Compares imported files with the stored records, and checks them whole before any write.
+ *
+ * Without `isForce`, each set of a file meets one of these cases, tested in this order:
+ *
+ * 1. The stored set has the same records. It stays. If it has the import's owner or none, the
+ *    import takes it over, so an edit that has found its way into the file is no edit any more.
+ * 2. The set would replace one that somebody has edited or made by hand. The stored set stays, a
+ *    note names it, and the rest of the file is imported.
+ * 3. The set would replace one that was imported under another owner. The import fails.
+ * 4. Otherwise the set is stored.
+ *
+ * Pruning spares edited sets in the same way.
+ */
 import { CairnError } from '../../../kernel/errors.ts'
 import { typeName } from '../rdata/type-names.ts'
 import { hasSameRecords, RecordDraft } from './draft.ts'
 import { replacesType } from './edits.ts'
-import { findSet, hasShortName, withSerial, type RecordSet } from './storage-format.ts'
+import {
+  findSet,
+  hasShortName,
+  isEditedSet,
+  markSet,
+  withSerial,
+  type RecordSet,
+} from './storage-format.ts'
 import { listSuffixes } from './names.ts'
 import { listFollowingSets, isComplete, type RecordTree } from './record-tree.ts'
 import { checkChange, checkPermission, type RuleContext } from './rules.ts'
@@ -20,7 +40,7 @@ export interface ImportOptions {
   readonly owner?: string | undefined
   /** Removes the sets of `owner` that the file lacks. */
   readonly isPrune?: boolean | undefined
-  /** Replaces sets that differ and have another owner, or none. */
+  /** Also replaces and prunes edited sets, and replaces the sets of other owners. */
   readonly isForce?: boolean | undefined
 }
 
@@ -35,7 +55,7 @@ export function* planImport(
   const draft = new RecordDraft(tree)
   const rules = { ...context, imported: content.zones }
   yield* recognizeAliases(draft, content, rules)
-  if (options.isPrune === true) yield* prune(draft, content, options.owner)
+  if (options.isPrune === true) yield* prune(draft, content, options)
   for (const [name, sets] of content.names) {
     checkPermission(name, [], rules)
     for (const { file, line, isFallback, ...set } of sets) {
@@ -44,7 +64,10 @@ export function* planImport(
           line,
           `${name} keeps its stored record, so only the names below it get this address`,
         )
-      else file.attempt(line, () => merge(draft, name, set, options))
+      else {
+        const keepEdit = (edited: RecordSet): void => file.keepEdit(line, name, edited, 'replaced')
+        file.attempt(line, () => merge(draft, name, set, options, keepEdit))
+      }
     }
     yield undefined
   }
@@ -110,7 +133,11 @@ function checkSameZone(tree: RecordTree, apex: string, soa: string): void {
 }
 
 /** A file with an SOA describes only its zones, so one owner can have a file for each zone. */
-function* prune(draft: RecordDraft, content: ImportContent, owner: string | undefined): Steps {
+function* prune(
+  draft: RecordDraft,
+  content: ImportContent,
+  { owner, isForce }: ImportOptions,
+): Steps {
   const isZonesOnly =
     content.zones.size > 0 &&
     content.files.every(({ zones, names }) => zones.size > 0 || names.size === 0)
@@ -128,15 +155,34 @@ function* prune(draft: RecordDraft, content: ImportContent, owner: string | unde
       )
       if (!content.zones.has(apex ?? '')) continue
     }
-    const listed = content.names.get(name)
-    draft.put(
-      name,
-      entry.sets.filter((set) => set.owner !== owner || findSet(listed, set.type) !== undefined),
-    )
+    const listed = content.names.get(name) ?? []
+    const edited = isForce === true ? [] : entry.sets.filter(isEditedSet)
+    const skipped = listed.filter(({ type }) => edited.some((set) => givesWay(set, type)))
+    const isKept = (set: RecordSet): boolean => {
+      if (set.owner !== owner || findSet(listed, set.type) !== undefined) return true
+      // If an edit keeps an alias from taking the place of addresses, the name needs all of them.
+      if (skipped.some(({ type }) => givesWay(set, type))) return true
+      if (edited.includes(set)) content.files[0]?.keepEdit(1, name, set, 'pruned')
+      return edited.includes(set)
+    }
+    draft.put(name, entry.sets.filter(isKept))
   }
 }
 
-function merge(draft: RecordDraft, name: string, read: RecordSet, options: ImportOptions): void {
+/** Returns true if a set of `type` replaces `other`. A file may have addresses beside its ALIAS. */
+function givesWay(other: RecordSet, type: number): boolean {
+  return (
+    replacesType(type, other.type) && !(isAddressType(type) && other.type === PSEUDO_TYPE.ALIAS)
+  )
+}
+
+function merge(
+  draft: RecordDraft,
+  name: string,
+  read: RecordSet,
+  options: ImportOptions,
+  keepEdit: (edited: RecordSet) => void,
+): void {
   const { type } = read
   const owner = options.owner ?? read.owner
   const sets = draft.setsOf(name)
@@ -144,27 +190,34 @@ function merge(draft: RecordDraft, name: string, read: RecordSet, options: Impor
   const note = read.note ?? before?.note
   const set = { ...read, values: distinctValues(type, read.values), owner, note }
   const isSame = before !== undefined && hasSameRecords(before, set)
-  if (isSame && (before.owner !== undefined || owner === undefined) && options.isForce !== true)
-    return
+  const isForced = options.isForce === true
+  if (isSame && !isForced && before.owner !== undefined && before.owner !== owner) return
+  if (isSame && before.owner === owner) {
+    return draft.put(
+      name,
+      sets.map((other) => (other === before ? markSet(other, false) : other)),
+    )
+  }
   const node = draft.tree.nodes.get(name)
   // PTRs, as in the export of a reverse zone, and short names must keep following their records.
   const following = findSet(node && listFollowingSets(node), type)
   const isFollowing = following?.values.join() === set.values.join()
   if (isFollowing && draft.listClaimants(name).length > 0) return
-  // A file may have static addresses beside its ALIAS.
-  const givesWay = (other: RecordSet): boolean =>
-    replacesType(type, other.type) && !(isAddressType(type) && other.type === PSEUDO_TYPE.ALIAS)
   // Only stored sets give way: a file that has both an alias and an address is invalid.
   const replaced = sets.filter(
-    (other) => other === before || (givesWay(other) && node?.entry?.sets.includes(other)),
+    (other) => other === before || (givesWay(other, type) && node?.entry?.sets.includes(other)),
   )
-  const foreign = isSame ? undefined : replaced.find((other) => other.owner !== owner)
-  if (foreign !== undefined && options.isForce !== true) {
+  const guarded = isSame || isForced ? [] : replaced
+  const edited = guarded.find(isEditedSet)
+  if (edited !== undefined) return keepEdit(edited)
+  const foreign = guarded.find((other) => other.owner !== owner)
+  if (foreign !== undefined) {
     const source = foreign.owner === undefined ? 'has no owner' : `belongs to ${foreign.owner}`
     const problem = `${name} ${typeName(foreign.type)} differs and ${source}`
     throw new CairnError('conflict', `${problem}; omit the line, or use --force`)
   }
-  draft.put(name, [...sets.filter((other) => !replaced.includes(other)), { ...before, ...set }])
+  const after = markSet({ ...before, ...set }, false)
+  draft.put(name, [...sets.filter((other) => !replaced.includes(other)), after])
 }
 
 /** A PTR or a short name that is taken or forbidden is no reason to refuse a whole file. */

@@ -42,6 +42,21 @@ export interface RecordSet {
   readonly owner?: string | undefined
   /** A comment for people. */
   readonly note?: string | undefined
+  /** Stored only where it differs from what the owner implies. Read it with `isEditedSet`. */
+  readonly isEdited?: boolean | undefined
+}
+
+/**
+ * Returns true if anything other than an import has last written the set. Only an import gives a
+ * set an owner, so without a mark, a set counts as imported if it has one.
+ */
+export function isEditedSet({ isEdited, owner }: RecordSet): boolean {
+  return isEdited ?? owner === undefined
+}
+
+/** Returns the set with the mark that makes `isEditedSet` return `isEdited`. */
+export function markSet({ isEdited: _mark, ...set }: RecordSet, isEdited: boolean): RecordSet {
+  return isEditedSet(set) === isEdited ? set : { ...set, isEdited }
 }
 
 export interface NameEntry {

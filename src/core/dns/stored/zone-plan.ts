@@ -1,8 +1,10 @@
 /** Decides the entries of stored zones. */
 import { CairnError, invalid } from '../../../kernel/errors.ts'
+import { listNames } from '../../problems/list-names.ts'
+import { TYPE } from '../protocol.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { nextSerial, type RecordDraft } from './draft.ts'
-import { serialIn, withSerial, type ZoneEntry } from './storage-format.ts'
+import { serialIn, withSerial, type RecordSet, type ZoneEntry } from './storage-format.ts'
 import { findNameSource, type OtherZones } from './name-source.ts'
 import { isComplete } from './record-tree.ts'
 import { checkSets, describeHiding } from './rules.ts'
@@ -81,6 +83,25 @@ function checkNewZone(draft: RecordDraft, apex: string, { others }: ZoneContext)
     const message = `the limit of ${ZONES_MAX} stored zones has been reached`
     throw new CairnError('too_large', message, { reason: 'limit', values: [ZONES_MAX] })
   }
+}
+
+/**
+ * Throws if the draft of a zone's deletion removes any records but the zone's own name servers. A
+ * zone adopts the records that existed before it, so deleting it does not simply undo adding it.
+ */
+export function checkHasNoRecords(draft: RecordDraft, apex: string): void {
+  const names = draft.names
+    .entries()
+    .filter(([name, { before }]) => name !== apex || before?.sets.some(isOtherThanNs) === true)
+    .map(([name]) => name)
+    .toArray()
+  if (names.length === 0) return
+  const message = `the zone ${apex} has records: ${listNames(names)}`
+  throw new CairnError('conflict', message, { reason: 'zone_has_records', values: [apex] })
+}
+
+function isOtherThanNs({ type }: RecordSet): boolean {
+  return type !== TYPE.NS
 }
 
 /**

@@ -135,6 +135,19 @@ test('syntax errors are reported, based on the config type or file extension', a
   expect(await cairn('get faulty')).toBe('hosts: *.example.com')
 })
 
+test('a text that does not parse replaces valid content only with --force', async () => {
+  const [valid, cut] = [fileOf('valid', '{"pool": 2}'), fileOf('cut', '{"pool":')]
+  await cairn(`set size.yaml ${valid}`)
+  await expect(cairn(`set size.yaml ${cut}`)).rejects.toThrow(/cut:1:.*not valid yaml.*--force/s)
+  await expect(cairn(`gray start size.yaml ${cut}`, { tag: 'blue' })).rejects.toThrow('--force')
+  expect(await cairn('get size.yaml')).toBe('{"pool": 2}')
+  expect(await cairn(`set size.yaml ${cut}`, { force: 'true' })).toContain('published anyway')
+  // Content that never parsed, such as a template, needs no flag.
+  expect(await cairn(`set size.yaml ${fileOf('template', 'a: {{ b')}`)).toContain(
+    'published anyway',
+  )
+})
+
 test('escape sequences in a config are not passed to the terminal', async () => {
   await cairn(`set esc ${fileOf('esc', '\u001b[2J')}`)
   expect(await cairn(`diff esc ${fileOf('plain', 'a\tb')}`)).toMatch(/\n-\?\[2J\n.*\+a\tb\n/s)
@@ -292,9 +305,9 @@ test('a gray release is started, shown, stopped and promoted', async () => {
   expect(await cairn(`gray start gray.json ${tagged}`, { tag: 'blue' })).toContain(
     'started the release for tag blue of gray.json',
   )
-  expect(await cairn(`gray start gray.json ${beta}`, { ips: '10.0.0.7, ::1' })).toContain(
-    'not valid json',
-  )
+  expect(
+    await cairn(`gray start gray.json ${beta}`, { ips: '10.0.0.7, ::1', force: 'true' }),
+  ).toContain('not valid json')
   expect(JSON.parse(await cairn('gray show gray.json', { output: 'json' }))).toMatchObject([
     { rule: 'beta', match: ['10.0.0.7', '::1'], listeners: 0, version: 3 },
     { rule: 'tag', match: ['blue'], listeners: 0, version: 2 },
@@ -302,7 +315,7 @@ test('a gray release is started, shown, stopped and promoted', async () => {
   expect(await cairn('gray show gray.json', { tag: 'blue' })).toBe('{"a":1}')
   expect(await cairn('gray show gray.json', { beta: 'true' })).toBe('{')
   await cairn('gray stop gray.json', { beta: 'true' })
-  await cairn(`gray start gray.json ${beta}`, { tag: 'red' })
+  await cairn(`gray start gray.json ${beta}`, { tag: 'red', force: 'true' })
   await cairn('gray stop gray.json', { tag: 'red' })
   await expect(cairn('gray stop gray.json', { tag: 'red' })).rejects.toThrow('does not exist')
   expect(await cairn('get gray.json')).toBe('{}')

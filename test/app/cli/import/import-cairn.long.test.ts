@@ -71,7 +71,10 @@ test('a repeated import keeps the DNS settings of the destination, and names the
   const metadata = { 'dns.route': 'role=primary', 'dns.ttl': '5', old: 'x' }
   await target.http.text(`POST /nacos/v1/ns/service?serviceName=db&metadata=${json(metadata)}`)
   const flags = await flagsFor(source)
-  expect((await target.run(flags)).output).toContain('keeps dns.route, dns.ttl, which Nacos')
+  expect(await target.runJson(flags)).toMatchObject({ edited: ['service /DEFAULT_GROUP@@db'] })
+  expect((await target.run({ ...flags, force: 'true' })).output).toContain(
+    'keeps dns.route, dns.ttl, which Nacos',
+  )
   const { settings } = findService(target.http.member.registry.snapshot, ref('db')) ?? {}
   expect([...(settings?.metadata.keys() ?? [])]).toEqual(['dns.route', 'dns.ttl', 'team'])
   expect(await target.runJson(flags)).toMatchObject({

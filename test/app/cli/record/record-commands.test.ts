@@ -61,6 +61,74 @@ test('a dry run, an unquoted value and an empty argument change nothing', async 
   expect(await run('record', 'export')).toBe(before)
 })
 
+test('a zone with records is deleted only when the command says what becomes of them', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('record', 'add', 'nas.lan', '10.0.0.5')
+  await run('zone', 'add', 'lan')
+  for (const flags of [[], ['--yes'], ['--accept-all'], ['--dry-run']]) {
+    expect(await run('zone', 'delete', 'lan', ...flags)).toMatch(
+      /has records: nas\.lan\.\n.*--keep-records.*--delete-records/,
+    )
+  }
+  expect((await http.request('DELETE /cairn/v1/zone?name=lan')).status).toBe(409)
+  expect(await run('zone', 'delete', 'lan', '--keep-records')).toBe('deleted the zone lan.\n=> 0')
+  await run('zone', 'add', 'lan')
+  expect(await run('zone', 'delete', 'lan', '--delete-records')).toContain('deleted nas.lan. A')
+  await run('zone', 'add', 'lan', '--ns=ns.example')
+  expect(await run('zone', 'delete', 'lan')).toMatch(/deleted the zone lan.*=> 0$/s)
+})
+
+test.each([[[]], [['--owner=git', '--prune']]])(
+  'an import with %j keeps and names later edits until it is forced',
+  async (flags) => {
+    await using http = new HttpFixture()
+    const run = await serve(http)
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
+    const path = join(folder.path, 'hosts')
+    const importHosts = (text: string, ...more: readonly string[]): Promise<string> => {
+      writeFileSync(path, text)
+      return run('record', 'import', path, ...flags, ...more)
+    }
+    await importHosts('10.0.0.1 a.lan\n10.0.0.2 b.lan\n')
+    await run('record', 'set', 'a.lan', '10.0.0.11')
+    await run('record', 'add', 'c.lan', 'CNAME', 'b.lan')
+
+    const second = '10.0.0.1 a.lan\n10.0.0.22 b.lan\n10.0.0.3 c.lan\n'
+    const skipped = await importHosts(second)
+    expect(skipped).toContain(`${path}:1: a.lan. A was edited in Cairn`)
+    expect(skipped).toContain(`${path}:3: c.lan. CNAME was edited in Cairn`)
+    expect(skipped).toMatch(/^set b\.lan\. A to 10\.0\.0\.22.*skipped 2 edited.*=> 1$/s)
+    expect(await run('record', 'show', 'a.lan')).toContain('10.0.0.11')
+
+    // Once the file has the edit, the file decides again.
+    const agreed = '10.0.0.11 a.lan\n10.0.0.22 b.lan\n'
+    expect(await importHosts(agreed)).toBe('no changes\n=> 0')
+    expect(await importHosts(second.replace(/.*c\.lan\n/, ''))).toMatch(/^set a\.lan.*=> 0$/s)
+
+    expect(await importHosts(second, '--force', '--dry-run')).toContain('deleted c.lan. CNAME')
+    expect(await importHosts(second, '--force')).toMatch(/=> 0$/)
+    expect(await importHosts(second.replace('0.3', '0.33'))).toMatch(/^set c\.lan.*=> 0$/s)
+  },
+)
+
+test('pruning spares an edited record, and the addresses beside one', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
+  const path = join(folder.path, 'records')
+  writeFileSync(path, 'a.lan. 60 A 10.0.0.1\nb.lan. 60 A 10.0.0.2\nb.lan. 60 AAAA fd00::2\n')
+  const prune = ['record', 'import', path, '--owner=git', '--prune', '--accept-all']
+  await run(...prune)
+  await run('record', 'add', 'a.lan', '10.0.0.11')
+  await run('record', 'set', 'b.lan', 'fd00::22')
+  const before = await run('record', 'export')
+  writeFileSync(path, 'b.lan. 60 CNAME elsewhere.example.\n')
+  expect(await run(...prune)).toMatch(/a\.lan\. A was edited in Cairn, and is not pruned.*=> 1$/s)
+  expect(await run('record', 'export')).toBe(before)
+  expect(await run(...prune, '--force')).toMatch(/deleted a\.lan\. A.*3 deleted\n.*=> 0$/s)
+})
+
 test('control characters of a record never reach the terminal', async () => {
   await using http = new HttpFixture()
   const run = await serve(http)

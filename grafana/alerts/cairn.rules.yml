@@ -931,6 +931,22 @@ groups:
           summary: >-
             DNS updates with the key {{ $labels.subject }} are rejected.
           runbook_url: docs/operations/alerts.md#cairnupdatekeyrejected
+      - alert: CairnNamespaceUnmatched
+        expr: max by (job, instance, subject) (cairn_server_problems{problem="namespace_unmatched"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            An entry of {{ $labels.subject }} on {{ $labels.instance }} applies to no namespace.
+          runbook_url: docs/operations/alerts.md#cairnnamespaceunmatched
+      - alert: CairnNetworkRefused
+        expr: max by (job, instance) (cairn_server_problems{problem="network_refused"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} keeps refusing services to a network that is not nearby.
+          runbook_url: docs/operations/alerts.md#cairnnetworkrefused
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m

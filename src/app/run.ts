@@ -143,6 +143,7 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
   const { checkFiles } = await import('./cli/check-files.ts')
   const { templateWarning } = await import('../core/notify/chats.ts')
   const { checkZones } = await import('./server/dns/check-zones.ts')
+  const { checkNamespaces } = await import('./cli/check-namespaces.ts')
   const { warnings, mistakes: zoneErrors, summary } = await checkZones(settings)
   const files = checkFiles(settings, rows)
   const errors = [...files.errors, ...zoneErrors]
@@ -151,7 +152,9 @@ async function check(command: Extract<Command, { kind: 'check' }>): Promise<void
     const warning = templateWarning({ url, template })
     if (warning !== undefined) writeStderr(`notify.${name}: ${warning}\n`)
   }
-  for (const line of [...files.warnings, ...warnings, ...errors]) writeStderr(`${line}\n`)
+  const namespaces = await checkNamespaces(settings)
+  for (const line of [...files.warnings, ...warnings, ...namespaces, ...errors])
+    writeStderr(`${line}\n`)
   if (errors.length > 0) process.exitCode = EXIT.BAD_SETTINGS
   else process.stdout.write(text.replace(/\n$/, `, ${summary}\n`))
 }

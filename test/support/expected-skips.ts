@@ -71,7 +71,7 @@ const SKIP_RULES: readonly SkipRule[] = [
   },
   {
     reason: 'CoreDNS is missing (`test/support/recipe-programs.sh all` builds it)',
-    covers: named(/\/recipes\/.* > .*CoreDNS/),
+    covers: named(/\/(recipes|dns)\/.* > .*CoreDNS/),
     holds: fails('command -v coredns || test -x .cache/recipe-programs/usr/bin/coredns'),
   },
   {

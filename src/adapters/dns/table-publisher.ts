@@ -5,6 +5,7 @@ import type { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
 import {
   serviceId,
   findService,
+  servicesOf,
   type ServiceRef,
   type Snapshot,
 } from '../../core/registry/state.ts'
@@ -99,6 +100,7 @@ export class TablePublisher implements ZonePublisher {
   #snapshot: Snapshot | undefined
   #isScheduled = false
   #isLoading = false
+  #isHeld = false
   #timer: NodeJS.Timeout | undefined
   #sweepTimer: NodeJS.Timeout | undefined
   #isFull = false
@@ -162,6 +164,25 @@ export class TablePublisher implements ZonePublisher {
     this.#schedule(0)
   }
 
+  /** Compiles the services of some namespaces again, after their view or their policy changed. */
+  republish(isAffected: (namespace: string) => boolean): void {
+    const snapshot = this.#snapshot
+    if (snapshot === undefined) return
+    const refs = [...snapshot.namespaces]
+      .filter(([id]) => isAffected(id))
+      .flatMap(([, namespace]) => Array.from(servicesOf(namespace), ({ ref }) => ref))
+    for (const ref of refs) this.#options.table.invalidate(ref)
+    if (refs.length > 0) this.publish(refs, snapshot)
+  }
+
+  /** Compiles no service until `ready` has resolved. */
+  async holdUntil(ready: Promise<void>): Promise<void> {
+    this.#isHeld = true
+    await ready
+    this.#isHeld = false
+    this.#schedule(0)
+  }
+
   whenPublished(sizes: PublishedSizes, ref?: ServiceRef): Promise<unknown> | undefined {
     if (this.#dirty.size === 0) return undefined
     if (ref === undefined) {
@@ -217,7 +238,7 @@ export class TablePublisher implements ZonePublisher {
     const budgetMs = this.#isLoading ? LOADING_ROUND_MS : ROUND_MS
     this.#isScheduled = false
     const snapshot = this.#snapshot
-    if (snapshot === undefined) return
+    if (snapshot === undefined || this.#isHeld) return
     this.#compileAwaited(snapshot)
     const started = performance.now()
     let now = started

@@ -1,4 +1,6 @@
 import type { ResponderSettings } from '../../core/dns/answer/responder.ts'
+import type { RefusedClient } from '../../core/dns/locality/refused-networks.ts'
+import type { Visibility } from '../../core/dns/locality/views.ts'
 import type { RrlSettings } from '../../core/dns/rrl/rrl-policy.ts'
 import type { TransferAccess } from '../../core/dns/transfer/access.ts'
 import type { UpdateAccess } from '../../core/dns/update/outcome.ts'
@@ -148,6 +150,7 @@ export type ToWorker =
   | { readonly kind: 'aliases'; readonly namespaces: ReadonlyMap<string, string> }
   | { readonly kind: 'routing'; readonly routing: ForwardRouting }
   | { readonly kind: 'networks'; readonly networks: ClientNetworks }
+  | { readonly kind: 'visibility'; readonly visibility: Visibility }
   | { readonly kind: 'stop'; readonly leaveStored: boolean }
   | ForwardStatusRequest
   | ToTransferProxy
@@ -177,6 +180,8 @@ export type FromWorker =
    */
   | { readonly kind: 'sockets'; readonly sockets: readonly KeptSocket[] }
   | { readonly kind: 'forward_event'; readonly event: ForwardEvent }
+  /** A client that is not nearby has asked for an existing service. */
+  | { readonly kind: 'service_withheld'; readonly client: RefusedClient }
   | ForwardStatusReply
   | FromTransferProxy
   | FromUpdateGate

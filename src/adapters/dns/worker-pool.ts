@@ -2,6 +2,8 @@ import { closeSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import { TOP_NAMES_BYTES } from '../../core/dns/top-names/minute-bucket.ts'
 import { readTopNames, type TopNames } from '../../core/dns/top-names/top-names.ts'
+import type { RefusedClient } from '../../core/dns/locality/refused-networks.ts'
+import type { Visibility } from '../../core/dns/locality/views.ts'
 import type { ForwardedAnswer } from '../../core/dns/explain/forwarded-answer.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { PortError } from '../../kernel/port-error.ts'
@@ -88,6 +90,8 @@ interface RunningWorker {
 
 /** Starts the DNS worker threads, assigns their listen addresses and replaces workers that die. */
 export class DnsWorkerPool {
+  /** Receives some of the clients that are refused a service because they are not nearby. */
+  onServiceWithheld: ((client: RefusedClient) => void) | undefined
   /** Handles zone transfers. Undefined while no client is allowed to request them. */
   transfers: Pick<TransferThread, 'handle' | 'dropWorker'> | undefined
   /** Applies dynamic updates. Set it before the workers get a stored zone. */
@@ -216,6 +220,12 @@ export class DnsWorkerPool {
     const responder = { ...this.#shared.responder, localNets: networks.localNets }
     this.#shared = { ...this.#shared, forward, responder }
     this.#sendAll({ kind: 'networks', networks })
+  }
+
+  /** Sets which clients see which names, also for replacement workers. */
+  setVisibility(visibility: Visibility): void {
+    this.#shared = { ...this.#shared, responder: { ...this.#shared.responder, visibility } }
+    this.#sendAll({ kind: 'visibility', visibility })
   }
 
   /** The listen addresses as configured, including wildcards. */
@@ -369,6 +379,7 @@ export class DnsWorkerPool {
       else if (message.kind === 'sockets') this.#sockets.set(index, message.sockets)
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
       else if (message.kind === 'forward_event') this.#logForwarding(index, message.event)
+      else if (message.kind === 'service_withheld') this.onServiceWithheld?.(message.client)
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind === 'update' || message.kind === 'update_rejected')
         void (this.updates && relayUpdate(this.updates, message, (to) => this.#send(worker, to)))

@@ -18,6 +18,8 @@ import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-va
 import { ServerCookies } from '../../core/dns/cookie/cookies.ts'
 import { ForwardedDomains } from '../../core/dns/forward/forwarded-domains.ts'
 import { LocalZones } from '../../core/dns/forward/local-zones.ts'
+import { limitRefusalReports } from '../../core/dns/locality/refused-networks.ts'
+import type { Visibility } from '../../core/dns/locality/views.ts'
 import { QueryLogWriter } from '../../core/dns/query-log/ring.ts'
 import { TransferLimits } from '../../core/dns/transfer/limits.ts'
 import { UpdateGate } from '../../core/dns/update/update-gate.ts'
@@ -104,6 +106,8 @@ class DnsWorker {
   #forwardHandler: ForwardStatusHandler | undefined
   /** Changed in place, because every responder holds this array. */
   readonly #localNets: number[]
+  /** Changed in place, for the same reason. */
+  readonly visibility: Visibility
   readonly #callers: LookupQueue | undefined
   readonly #alive: NodeJS.Timeout
 
@@ -122,7 +126,9 @@ class DnsWorker {
     const updates = (this.updates = openUpdateGate(data, counters))
     const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
     const callers = (this.#callers = data.callers && new LookupQueue(data.callers, data.worker))
-    const settings = { ...data.responder, nameAliases: this.aliases, transfer, callers, ...hooks }
+    const visibility = (this.visibility = data.responder.visibility ?? { views: [] })
+    const live = { nameAliases: this.aliases, visibility, onServiceWithheld: reportWithheld }
+    const settings = { ...data.responder, ...live, transfer, callers, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
     this.setQueryLog(data.queryLog)
     const keeper = (this.#keeper = openKeeper(data))
@@ -492,6 +498,10 @@ async function loadTlsServers(identity: TlsIdentity): Promise<TlsServerFactories
   }
 }
 
+const reportWithheld = limitRefusalReports(
+  (client) => post({ kind: 'service_withheld', client }),
+  monotonicNow,
+)
 const data: DnsWorkerData = workerData
 const worker = new DnsWorker(data, data.tls && (await loadTlsServers(data.tls)))
 parentPort?.on('message', (message: ToWorker) => {
@@ -503,6 +513,7 @@ parentPort?.on('message', (message: ToWorker) => {
   else if (message.kind === 'aliases') worker.aliases.setNamespaces(message.namespaces)
   else if (message.kind === 'routing') worker.setRouting(message.routing)
   else if (message.kind === 'networks') worker.setNetworks(message.networks)
+  else if (message.kind === 'visibility') Object.assign(worker.visibility, message.visibility)
   else if (message.kind === 'forward_inquiry') worker.handleForwardRequest(message)
   else if (message.kind === 'update_access') worker.updates.setAccess(message.access)
   else if (message.kind === 'update_done') worker.updates.finish(message.signature, message.outcome)

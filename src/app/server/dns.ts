@@ -5,6 +5,7 @@ import { adviseHugePages } from '../../adapters/dns/udp-batch/huge-pages.ts'
 import { chooseEngine } from '../../adapters/dns/choose-engine.ts'
 import { HostNetwork } from '../../adapters/dns/host-network.ts'
 import { SavedZones } from '../../adapters/dns/saved-zones.ts'
+import type { DnsWorkerData } from '../../adapters/dns/worker-data.ts'
 import { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ZoneInfo } from '../../adapters/http/dependencies.ts'
 import { TablePublisher } from '../../adapters/dns/table-publisher.ts'
@@ -25,6 +26,7 @@ import {
   markStale,
   type TableMemory,
 } from '../../core/dns/table/memory.ts'
+import type { NamespacePolicy } from '../../core/routing/answer-policy.ts'
 import type { Engine } from '../../engine/engine.ts'
 import type { EngineClock, EnginePorts, Telemetry } from '../../engine/ports.ts'
 import type { ZoneDelivery } from '../../engine/status/zone-faults.ts'
@@ -43,6 +45,7 @@ import type { Settings } from '../settings/settings.ts'
 import { DnsTimeSeries } from './dns-time-series.ts'
 import type { Systemd } from './systemd.ts'
 import { createUpstreamPort } from './dns/upstream-port.ts'
+import { DnsVisibility } from './dns/visibility.ts'
 import { CallerKeeper } from './dns/caller-keeper.ts'
 
 /**
@@ -71,6 +74,9 @@ export class DnsSubsystem {
   readonly publisher: TablePublisher
   readonly workers: DnsWorkerPool
   readonly forwarding: DnsForwarding
+  readonly visibility: DnsVisibility
+  /** The answer policies by namespace ID. `NamespaceSettings` changes the map in place. */
+  readonly policies: Map<string, NamespacePolicy> = new Map()
   readonly explainer: Explainer
   readonly history: DnsTimeSeries
   readonly network: HostNetwork
@@ -105,7 +111,7 @@ export class DnsSubsystem {
     this.#aliases = makeNameAliases(settings.dns.groupAliases, settings.dns.namespaceAliases)
     const { aliases } = this.#aliases
     const network = (this.network = new HostNetwork(settings.server.listen))
-    const tableSettings = zoneTableSettings(settings, network.interfaces)
+    const tableSettings = zoneTableSettings(settings, network.interfaces, this.policies)
     const table = new ZoneTable(memory, { ...tableSettings, aliases })
     this.#table = table
     this.#warmUpMs = settings.dns.warmUpMs
@@ -151,17 +157,25 @@ export class DnsSubsystem {
     })
     this.workers.transfers = transfers
     this.forwarding = new DnsForwarding(settings.dns, { workers: this.workers, clock, telemetry })
-    const { workers, forwarding } = this
-    this.#follower = new NetworkFollower(settings, { network, workers, forwarding, table, clock })
+    const { workers, forwarding, publisher } = this
+    const deps = { network, workers, forwarding, table, publisher, clock, telemetry }
+    const visibility = (this.visibility = new DnsVisibility(settings, deps))
+    workers.onServiceWithheld = (client) => visibility.recordRefusal(client)
+    this.#follower = new NetworkFollower(settings, { ...deps, visibility })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
-    // The explainer computes answers as the workers do, but outside them.
+    this.explainer = this.#createExplainer(memory, shared.responder)
+  }
+
+  /** The explainer computes answers as the workers do, but outside them. */
+  #createExplainer(memory: TableMemory, settings: DnsWorkerData['responder']): Explainer {
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
     const live = {
       nameAliases: this.#aliases,
       forwardedDomains: this.forwarding.domains,
       localNets: this.#follower.localNets,
+      visibility: this.visibility.current,
     }
-    this.explainer = new Explainer(memory, { ...shared.responder, ...live }, rng)
+    return new Explainer(memory, { ...settings, ...live }, rng)
   }
 
   /** What the engine needs to serve and transfer stored records. */
@@ -251,9 +265,10 @@ export class DnsSubsystem {
     this.forwarding.checkRules(this.zones.map(({ zone }) => zone))
   }
 
-  /** Reloads the host's addresses, upstream servers, certificates, cookie secrets and query log. */
+  /** Reloads the host's addresses, upstream servers, views, certificates, secrets and log. */
   reload(settings: Settings): void {
-    this.#follower.update()
+    this.#follower.reload(settings)
+    this.visibility.reload(settings)
     this.forwarding.reload(settings.dns)
     this.#tls?.reload()
     this.workers.setLogSample(settings.log.dnsSample)

@@ -26,9 +26,8 @@ import type { BoundAddresses } from './banner.ts'
 import type { Build } from '../build.ts'
 import { publishMembersToDns } from './cluster-view.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
-import { listClientKinds } from '../../core/risks/client-kinds.ts'
-import { dnsViewsOf } from '../settings/dns-views.ts'
-import { answerPolicy, sitesOf } from './dns/settings.ts'
+import { NamespaceSettings } from './namespace-settings.ts'
+import { answerPolicy } from './dns/settings.ts'
 import { HttpListeners } from './http.ts'
 import { BackupManager } from './backups.ts'
 import { createBridgeLoader } from './bridge-loader.ts'
@@ -91,7 +90,7 @@ export interface RunningServer {
   readonly loaded: Promise<void>
   /** Returns false if a DNS worker hangs. */
   readonly isResponsive: () => boolean
-  /** Reloads the zone files. */
+  /** Reloads the zone files, after the views of the last `reload` have taken effect. */
   readonly loadZones: () => Promise<void>
   /** Applies the reloadable settings and re-reads certificates and secrets. */
   readonly reload: (settings: Settings, running: readonly EffectiveSetting[]) => void
@@ -113,6 +112,7 @@ interface Subsystems {
   readonly passwords: PasswordHasher
   readonly pushes: UdpPushes
   readonly sharedSettings: SharedSettingsSource
+  readonly namespaceSettings: NamespaceSettings
   readonly floating: FloatingAddress | undefined
 }
 
@@ -174,9 +174,9 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     await stop(false)
     throw error
   }
-  const reloadBridges = createBridgeLoader(engine.bridges, options.log)
+  const integrations = createIntegrations(subsystems, options, secrets)
   const loaded = loading.then(async () => {
-    if (condition.phase === 'starting') await reloadBridges(settings)
+    if (condition.phase === 'starting') await integrations.start()
     if (condition.phase === 'starting') condition.phase = 'serving'
   })
   cluster?.announce(http.listening)
@@ -196,7 +196,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     loaded,
     isResponsive: () =>
       dns.workers.isAlive(performance.timeOrigin + performance.now(), WORKER_HUNG_MS),
-    loadZones: () => dns.loadZones(),
+    loadZones: () => dns.visibility.settled.then(() => dns.loadZones()),
     reload: (next, running) => {
       subsystems.sharedSettings.reload(next, running)
       dns.reload(next)
@@ -205,8 +205,7 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
       // Reloads the credentials that the peer network uses, too.
       storage.shared?.reload(next)
       cluster?.reload()
-      reloadBridges(next).catch(options.onFatalError)
-      engine.notifier?.setStatic(loadWebhooks(next, options.log, secrets))
+      integrations.reload(next)
     },
     stop: async () => {
       condition.phase = 'stopping'
@@ -221,6 +220,32 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
         floating?.release(),
       ])
       await stop(true)
+    },
+  }
+}
+
+/** Keeps the bridges and webhooks equal to the settings, and to the namespaces that those name. */
+function createIntegrations(
+  { engine, namespaceSettings, status }: Subsystems,
+  { log, onFatalError }: ServerOptions,
+  secrets: LastGoodFiles,
+): { start(): Promise<void>; reload(settings: Settings): void } {
+  const loadBridges = createBridgeLoader(engine.bridges, log)
+  const apply = (): void => {
+    loadBridges(namespaceSettings.resolved).catch(onFatalError)
+    engine.notifier?.setStatic(loadWebhooks(namespaceSettings.resolved, log, secrets))
+  }
+  return {
+    start: () => {
+      namespaceSettings.onResolved = () => {
+        // Deferred, because the store is still applying the change.
+        if (status.condition.phase !== 'stopping') queueMicrotask(apply)
+      }
+      return loadBridges(namespaceSettings.resolved)
+    },
+    reload: (settings) => {
+      namespaceSettings.reload(settings)
+      apply()
     },
   }
 }
@@ -248,8 +273,8 @@ async function stopSubsystems(subsystems: Subsystems): Promise<void> {
 
 /** Starts the engine. Resolves when the stored data is in memory and in the DNS table. */
 async function loadRegistry(
-  { engine, dns }: Subsystems,
-  { settings, log }: ServerOptions,
+  { engine, dns, namespaceSettings }: Subsystems,
+  { log }: ServerOptions,
   secrets: LastGoodFiles,
   { shared, downtimeMs }: Storage,
 ): Promise<void> {
@@ -260,7 +285,7 @@ async function loadRegistry(
     await shared?.store.catchUp()
     await engine.start()
     // Configure the webhooks before any client can cause an event.
-    engine.notifier?.setStatic(loadWebhooks(settings, log, secrets))
+    engine.notifier?.setStatic(loadWebhooks(namespaceSettings.resolved, log, secrets))
   }
   // Other members may have registered services during any downtime.
   await dns.loadRegistry(start, shared === undefined ? downtimeMs : Infinity)
@@ -346,7 +371,10 @@ function createSubsystems(
     cluster === undefined
       ? localPorts
       : { ...localPorts, peers: cluster.peers, features: cluster.peers, hangs: cluster.peers }
-  const engine = (subsystems.engine = createEngine(ports, engineSettings(settings), stallDetector))
+  const namespaceSettings = new NamespaceSettings(settings, dns)
+  const engineOptions = engineSettings(settings, dns, namespaceSettings)
+  const engine = (subsystems.engine = createEngine(ports, engineOptions, stallDetector))
+  namespaceSettings.follow(engine)
   engine.namespaces.aliases.onChange = (aliases) => dns.setNamespaceAliases(aliases)
   dns.callers.listPeers = () => cluster?.peers.others ?? []
   dns.workers.updates = engine.records.updates
@@ -375,6 +403,7 @@ function createSubsystems(
     peers: cluster?.peers,
     raft,
     sharedSettings,
+    namespaceSettings,
     certificates,
     http: (): HttpListeners => http,
     grpc: (): GrpcSubsystem => grpc,
@@ -403,6 +432,7 @@ function createSubsystems(
     forwarding: dns.forwarding,
     condition,
     explainer: dns.explainer,
+    visibility: dns.visibility,
     history: dns.history,
     zones: () => dns.zones,
     storage,
@@ -425,6 +455,7 @@ function createSubsystems(
     passwords,
     pushes,
     sharedSettings,
+    namespaceSettings,
     floating,
   }
 }
@@ -476,7 +507,11 @@ function certificateExpiries(
   }
 }
 
-function engineSettings(settings: Settings): EngineSettings {
+function engineSettings(
+  settings: Settings,
+  { policies }: DnsSubsystem,
+  { clientKinds }: NamespaceSettings,
+): EngineSettings {
   const { naming: limits, config } = settings
   const { expireInstances, emptyServiceMs } = limits
   const { checks: isEnabled, checksAtOnceMax: concurrentMax, checksPerSecondMax } = settings.health
@@ -493,8 +528,7 @@ function engineSettings(settings: Settings): EngineSettings {
   const aliases = { groups, namespaces }
   const { eventStreamsMax } = settings.http
   const hookNetworks = settings.health.checkNetworks.map(({ text }) => text)
-  const answers = answerPolicy(settings)
-  const clientKinds = listClientKinds(sitesOf(settings), dnsViewsOf(settings))
+  const answers = answerPolicy(settings, policies)
   const dns = {
     answers,
     clientKinds,

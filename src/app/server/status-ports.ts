@@ -18,6 +18,7 @@ import type { DnsSubsystem } from './dns.ts'
 import type { FloatingAddress } from './floating-address.ts'
 import type { GrpcSubsystem } from './grpc.ts'
 import type { HttpListeners } from './http.ts'
+import type { NamespaceSettings } from './namespace-settings.ts'
 import type { RaftStatusReader } from './raft-status.ts'
 import { findUnreachableListener } from './self-connection.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
@@ -38,6 +39,7 @@ interface StatusSources extends Pick<StatusPorts, 'clock' | 'log' | 'onFatalErro
   readonly peers: PeerNetwork | undefined
   readonly raft: RaftStatusReader
   readonly sharedSettings: SharedSettingsSource
+  readonly namespaceSettings: NamespaceSettings
   readonly certificates: () => CertificateExpiries
   // These subsystems read the status themselves, and are created later.
   readonly http: () => HttpListeners
@@ -75,7 +77,7 @@ function createStoragePort(sources: StatusSources): StatusPorts['storage'] {
   }
 }
 
-function createDnsPort({ dns }: StatusSources): StatusPorts['dns'] {
+function createDnsPort({ dns, namespaceSettings }: StatusSources): StatusPorts['dns'] {
   return {
     isAlive: (withinMs) =>
       dns.workers.isAlive(performance.timeOrigin + performance.now(), withinMs),
@@ -83,6 +85,8 @@ function createDnsPort({ dns }: StatusSources): StatusPorts['dns'] {
     zones: () => dns.zones,
     countUnsentResponses: () => sumOverWorkers(dns, 'drop_send'),
     zoneDelivery: () => dns.zoneDelivery,
+    listRefusedNetworks: () => dns.visibility.listRefused(),
+    listNamespaceFaults: () => namespaceSettings.listFaults(),
     querySelf: () => dns.workers.findFailure(),
     readForwarding: () => dns.forwarding.read(),
   }

@@ -1,4 +1,4 @@
-import { parseNamespaceId, type NamespaceId } from '../../core/registry/ids.ts'
+import { parseNamespaceId, PUBLIC_NAMESPACE, type NamespaceId } from '../../core/registry/ids.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
 import {
   ok,
@@ -75,15 +75,16 @@ export const LABEL: TableKeyType<string> = {
   read: (text) => (isLabel(text.toLowerCase()) ? text.toLowerCase() : undefined),
 }
 
-export const NAMESPACE_ID: TableKeyType<NamespaceId> = {
-  description: 'namespace id',
-  placeholder: 'id',
+/** A namespace's ID, name or alias. As in Nacos' API, the empty text stands for `public`. */
+export const NAMESPACE_KEY: TableKeyType<string> = {
+  description: 'namespace',
+  placeholder: 'namespace',
   duplicateMessage: 'appears twice',
-  read: (text) => tryParse(() => parseNamespaceId(text)),
+  read: (text) => (/^[^\p{Cc}@#$%^&*]{0,128}$/u.test(text) ? text || PUBLIC_NAMESPACE : undefined),
 }
 
 export const NAMESPACE: SettingType<NamespaceId> = stringType('a namespace id', (id) =>
-  NAMESPACE_ID.read(id),
+  tryParse(() => parseNamespaceId(id)),
 )
 
 export const ZONE: TableKeyType<string> = {

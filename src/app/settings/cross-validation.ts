@@ -1,6 +1,6 @@
 import { encodeLabel } from '../../core/dns/labels.ts'
 import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../core/registry/ids.ts'
-import { dnsViewsOf } from './dns-views.ts'
+import { dnsViewsOf, VIEWS_MAX } from './dns-views.ts'
 import { supportsSigning } from '../../core/notify/request.ts'
 import type { BridgeSettings } from './sections/bridge.ts'
 import type { Settings } from './settings.ts'
@@ -162,21 +162,16 @@ function* checkLocalities({ dns }: Settings, originOf: OriginLookup): Iterable<S
   }
 }
 
-/**
- * The maximum number of distinct network lists in `dns.namespace_networks`. Each list becomes a
- * split-horizon DNS view, and a view's index must fit in one byte. The next constant limits the
- * total number of networks in the lists, because each network is compared with all others.
- */
-const NETWORK_LISTS_MAX = 255
+/** Limits the networks of all views together, because each is compared with all others. */
 const NETWORKS_MAX = 1_000
 
 function* checkViewLimits(settings: Settings, originOf: OriginLookup): Iterable<SettingsError> {
   const key = 'dns.namespace_networks'
   const lists = dnsViewsOf(settings)
   const networks = lists.reduce((sum, view) => sum + view.networks.length, 0)
-  if (lists.length <= NETWORK_LISTS_MAX && networks <= NETWORKS_MAX) return
+  if (lists.length <= VIEWS_MAX && networks <= NETWORKS_MAX) return
   const what =
-    `${key}: supports at most ${NETWORK_LISTS_MAX} distinct lists and ${NETWORKS_MAX} ` +
+    `${key}: supports at most ${VIEWS_MAX} distinct lists and ${NETWORKS_MAX} ` +
     'networks in total'
   yield { where: originOf(key), what }
 }

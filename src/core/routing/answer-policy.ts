@@ -1,4 +1,3 @@
-import type { NamespaceId } from '../registry/ids.ts'
 import { POLICY_KEYS, readPolicy, type LocalityMode } from '../registry/policy-keys.ts'
 import { routingOf } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
@@ -22,7 +21,8 @@ export interface AnswerPolicy {
   readonly locality?: LocalityMode
   /** The Nacos clusters to which `dns.localities` maps clients, in lower case. */
   readonly sites?: ReadonlySet<string>
-  readonly namespaces?: ReadonlyMap<NamespaceId, NamespacePolicy>
+  /** By namespace ID. A server updates this map when its settings come to mean other namespaces. */
+  readonly namespaces?: ReadonlyMap<string, NamespacePolicy>
 }
 
 /** Default values of the `dns.ttl` and `dns.answers` settings. */

@@ -11,7 +11,13 @@ import {
   type NamespaceUpdate,
   type NewNamespace,
 } from '../../core/registry/namespaces.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import {
+  findLostKey,
+  namesOf,
+  type NamedNamespace,
+  type NamespaceKey,
+} from '../../core/registry/namespace-keys.ts'
+import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Audit } from '../auth/audit.ts'
@@ -42,6 +48,10 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   readonly #deps: NamespacesDeps
   readonly #max: number
   readonly aliases: NamespaceAliases
+  /** The references to namespaces in this server's settings, which no change of a name may end. */
+  settingKeys: readonly NamespaceKey[] = []
+  /** Called after namespaces have been created, changed or deleted. */
+  onChange: () => void = ignore
 
   constructor(deps: NamespacesDeps, max: number) {
     this.aliases = deps.aliases
@@ -69,6 +79,11 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
     return namespaces.get(id)?.name || id
   }
 
+  /** The created namespaces. The caller is responsible for authorization. */
+  get created(): readonly NamespaceInfo[] {
+    return [...this.#namespaces.values()]
+  }
+
   /** Creates a namespace, with a random id if none is given. */
   create(grant: Grant<AdminAction>, input: NewNamespace): MaybePromise<'created' | 'exists'> {
     const info = { ...input, id: input.id ?? randomNamespaceId(this.#deps.rng), rules: NO_RULES }
@@ -89,6 +104,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       const existing = this.#namespaces.get(update.id)
       check?.(existing)
       if (existing === undefined || existing.id === PUBLIC_INFO.id) return NOT_FOUND
+      this.#checkKeys(existing, { ...existing, ...update })
       return { changes: [toEntry({ ...existing, ...update })], outcome: 'updated' }
     })
   }
@@ -130,6 +146,7 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       if (alias !== undefined) this.aliases.checkAlias(id, alias, this.#namespaces.keys())
       if (existing === undefined && this.#namespaces.size >= this.#max) throw limitError(this.#max)
       const info = existing ?? { id, name: id, description: '', rules: NO_RULES }
+      this.#checkKeys(info, { ...info, dnsAlias: alias })
       return { changes: [toEntry({ ...info, dnsAlias: alias })], outcome: 'updated' }
     })
   }
@@ -141,6 +158,8 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       if (existing === undefined || id === PUBLIC_INFO.id)
         return { ...NOT_FOUND, absentKey: NAMESPACE_PREFIX + id }
       this.aliases.checkRemoval(existing)
+      // The services outlive the record, but its name does not, so a view would stop hiding them.
+      if (this.aliases.hasServices(id)) this.#checkKeys(existing, { id, name: id })
       const removal = { key: NAMESPACE_PREFIX + id, value: undefined }
       return { changes: [removal, ...this.#deps.entriesForRemoval(grant, id)], outcome: 'removed' }
     })
@@ -157,6 +176,21 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       else this.#namespaces.set(id, info)
     }
     this.aliases.update(this.#namespaces.values())
+    this.onChange()
+  }
+
+  /** Throws if a setting would stop applying to a namespace whose name or alias changes. */
+  #checkKeys(before: NamedNamespace, after: NamedNamespace): void {
+    const configured = this.aliases.configured.namespaces
+    const key = findLostKey(
+      this.settingKeys,
+      namesOf(before, configured),
+      namesOf(after, configured),
+    )
+    if (key === undefined) return
+    const problem = `${key.setting} refers to this namespace as "${key.text}"`
+    const advice = `put its ID ${before.id} into that setting first`
+    throw new CairnError('conflict', `${problem}: ${advice}`)
   }
 }
 

@@ -63,6 +63,10 @@ interface DnsPort {
   zones(): ConditionFacts['zones']
   countUnsentResponses(): number
   zoneDelivery(): ZoneDelivery
+  /** Lists the networks that are not nearby, and have lately asked for existing services. */
+  listRefusedNetworks(): readonly string[]
+  /** Lists the views and other settings that name a namespace in vain. */
+  listNamespaceFaults(): readonly ServerFault[]
   /** Sends queries to the server's own UDP listeners. */
   querySelf(): Promise<DnsSelfTest>
   readForwarding(): Promise<ForwardingFacts>

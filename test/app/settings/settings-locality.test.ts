@@ -3,7 +3,8 @@ import { resolveSettings, type Env } from '../../../src/app/settings/read.ts'
 import { formatEffectiveSettings, formatSettingsErrors } from '../../../src/app/settings/show.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
 import { dnsViewsOf } from '../../../src/app/settings/dns-views.ts'
-import { answerPolicy } from '../../../src/app/server/dns/settings.ts'
+import { answerPolicy, listNamespacePolicies } from '../../../src/app/server/dns/settings.ts'
+import { NamespaceIndex } from '../../../src/core/registry/namespace-keys.ts'
 
 function read(toml: string, env: Env = {}) {
   const file = parseToml('cairn.toml', toml)
@@ -45,7 +46,7 @@ test.each([
   ],
   ['dns.locality_mode = "near"', 'expected off or prefer or spill or only, got "near"'],
   ['dns.ecs_trusted = ["everybody"]', 'an address or a network'],
-  ['[dns.namespace_ttl]\n"a b" = "5s"', '"a b" is not a namespace id'],
+  ['[dns.namespace_ttl]\n"a*b" = "5s"', '"a*b" is not a namespace'],
   ['[dns.namespace_ttl]\n"" = "5s"\npublic = "6s"', '"public" appears twice'],
   ['[dns.namespace_answers]\na = 65', '"a": expected auto, all or 1…64, got 65'],
   ['[dns.namespace_networks]\nprod = []', '"prod": expected a list'],
@@ -67,7 +68,8 @@ test('a namespace has a TTL, a number of answers, or both', () => {
     'dns.ttl = "2s"\n[dns.namespace_ttl]\n"" = "9s"\nProd = "0s"\n' +
       '[dns.namespace_answers]\nProd = "all"\ndev = "auto"\n',
   )
-  expect(answerPolicy(settings)).toEqual({
+  const index = new NamespaceIndex([{ id: '7f3c', name: 'dev' }], new Map())
+  expect(answerPolicy(settings, listNamespacePolicies(settings, index))).toEqual({
     sites: new Set(),
     ttl: 2,
     answers: 0,
@@ -76,6 +78,7 @@ test('a namespace has a TTL, a number of answers, or both', () => {
       ['public', { ttl: 9 }],
       ['Prod', { ttl: 0, answers: -1 }],
       ['dev', { answers: 0 }],
+      ['7f3c', { answers: 0 }],
     ]),
   })
 })

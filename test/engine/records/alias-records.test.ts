@@ -87,7 +87,7 @@ test('a view hides the service behind an ALIAS', async () => {
   const views = [
     { namespaces: ['prod'], networks: [{ octets: Uint8Array.of(10, 1, 0, 0), bits: 16 }] },
   ]
-  const dns = new DnsFixture({ table: { views }, responder: { audiences: views } })
+  const dns = new DnsFixture({ table: { views }, responder: { visibility: { views } } })
   const site = await startShop({ dns })
   dns.put(refOf('pay', undefined, 'prod'), [at('10.0.0.9')])
   await site.run('set lan ALIAS pay.default.prod.nacos')

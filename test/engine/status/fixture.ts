@@ -135,6 +135,8 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       isTableFull: () => false,
       zones: () => [],
       countUnsentResponses: () => 0,
+      listRefusedNetworks: () => [],
+      listNamespaceFaults: () => [],
       zoneDelivery: () => ({
         signatures: new Map(),
         stuckZones: [],

@@ -172,6 +172,8 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   },
   tls_clients_refused: { engine: { plainClients: { refused: ['::1'] } } },
   sso_role_empty: { listeners: { emptySsoRoles: () => ['ops'] } },
+  namespace_unmatched: { dns: { listNamespaceFaults: () => [serverFault('namespace_unmatched')] } },
+  network_refused: { dns: { listRefusedNetworks: () => ['198.51.100.0/24'] } },
   start_blocked: { storage: { startFaults: () => [serverFault('start_blocked')] } },
   zones_unreadable: { storage: { startFaults: () => [serverFault('zones_unreadable')] } },
   config_unencrypted: { engine: { unencryptedConfigs: new Set(['prod/G/a']) } },

@@ -172,6 +172,7 @@ function parse({ params, address }: ApiRequest): ExplainRequest {
     name: requiredParam(params, 'name'),
     type: typeName(parseQueryType(optionalParam(params, 'type') || 'A')),
     client: optionalParam(params, 'client') || address,
+    isClientImplied: optionalParam(params, 'client') === '',
     isTcp: booleanParam(params, 'tcp', false),
     isOwnOnly: !booleanParam(params, 'forward', true),
     isTyped: booleanParam(params, 'typed', false),
@@ -185,7 +186,8 @@ function explanationToJson(
   instances: readonly InstanceExplanation[],
 ): Omit<DnsExplainResponse, 'instances'> {
   const inAnswer = instances.filter(({ isIncluded }) => isIncluded).length
-  const { name, type, rcode, hint, hidden, suggestion: meant, isTruncated, serial } = explanation
+  const { name, type, rcode, hidden, suggestion: meant, isTruncated, serial } = explanation
+  const hint = [explanation.hint, explanation.note].filter(Boolean).join('; ') || undefined
   const { answers, location: place, forwarded, service, selection } = explanation
   return exactly({
     name,

@@ -5,6 +5,10 @@ import type { DnsAddress, DnsQuery, DnsResponse } from './dns-query.ts'
 import { describeCause, fail, ok, type Finding } from './finding.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 
+const NOT_NEARBY_ADVICE =
+  'Cairn shows services only to nearby clients, and this host is not one of them. On the ' +
+  'server, add its network to dns.recursion_allow or to a view. See docs/dns/views.md.'
+
 /** A query that the server answers with records, against which the resolvers are compared. */
 export interface Probe {
   readonly query: DnsQuery
@@ -24,6 +28,7 @@ export async function checkDnsPort(
   const elsewhere = 'If the DNS address differs from the HTTP address, use --dns-server HOST:PORT.'
   if (response.rcode !== undefined) {
     const message = `${subject} returns ${describeResponse(response)} for the zone ${zone}`
+    if (response.isProhibited === true) return fail(check, message, NOT_NEARBY_ADVICE)
     return fail(check, message, `Another DNS server may own this port. ${elsewhere}`)
   }
   const reason = transport === 'tcp' ? ' Large answers require TCP.' : ''
@@ -51,6 +56,8 @@ export function checkName(
     return ok('name', `the server returns ${records} for ${name}`)
   }
   const message = `the server returns ${describeResponse(response)} for ${name}`
+  const isService = name.endsWith(`.${zone}`)
+  if (isService && response.isProhibited === true) return fail('name', message, NOT_NEARBY_ADVICE)
   if (upstreams.length > 0) {
     return fail(
       'name',
@@ -60,7 +67,6 @@ export function checkName(
   }
   // Only these codes can result from a wrong suffix. SERVFAIL is the failure of an upstream server.
   const isUnknown = response.rcode === 'NXDOMAIN' || response.rcode === 'REFUSED'
-  const hint =
-    !isUnknown || name.endsWith(`.${zone}`) ? '' : `The names of services end with .${zone}. `
+  const hint = !isUnknown || isService ? '' : `The names of services end with .${zone}. `
   return fail('name', message, `${hint}For the cause, run: ${formatCommand('why', [name])}`)
 }

@@ -34,6 +34,8 @@ export interface DnsResponse {
   readonly isAuthoritative: boolean
   /** True if the resolver marks the answer as stale (RFC 8914 §4.4). */
   readonly isStale: boolean
+  /** True if the server says that it refuses this client (RFC 8914 §4.19). */
+  readonly isProhibited?: boolean
   /** The answer records of the queried type, and CNAME records. An SRV's `data` is its port. */
   readonly records: readonly { readonly data: string; readonly ttl: number }[]
 }
@@ -53,12 +55,13 @@ export async function queryDns(
     const signal = AbortSignal.timeout(TIMEOUT_MS)
     const { header, answers, additionals } = await exchange(server, query, signal)
     const isStale = hasStaleMark({ additionals })
+    const isProhibited = hasError({ additionals }, Packet.EDE.PROHIBITED)
     const [rcode = `RCODE${header.rcode}`] =
       Object.entries(Packet.RCODE).find(([, code]) => code === header.rcode) ?? []
     const types = new Set<number>([Packet.TYPE[type], Packet.TYPE.CNAME])
     const records = answers.filter((record) => types.has(record.type)).map(toRecord)
     const flags = { isRecursive: header.ra === 1, isAuthoritative: header.aa === 1, isStale }
-    return { rcode, cause: '', ...flags, records }
+    return { rcode, cause: '', ...flags, isProhibited, records }
   } catch (error) {
     const flags = { isRecursive: false, isAuthoritative: false, isStale: false }
     return { rcode: undefined, cause: failureCause(error), ...flags, records: [] }
@@ -74,12 +77,14 @@ export function describeResponse({ rcode }: DnsResponse): string {
   return rcode === 'NOERROR' ? 'no records' : (rcode ?? 'no response')
 }
 
-export function hasStaleMark({ additionals }: Pick<Packet, 'additionals'>): boolean {
-  return additionals.some(({ rdata = [] }) => rdata.some(isStaleOption))
+export function hasStaleMark(packet: Pick<Packet, 'additionals'>): boolean {
+  return hasError(packet, Packet.EDE.STALE_ANSWER)
 }
 
-function isStaleOption(option: EdnsOption): boolean {
-  return 'infoCode' in option && option.infoCode === Packet.EDE.STALE_ANSWER
+/** Returns true if a response has the Extended DNS Error with that code. */
+function hasError({ additionals }: Pick<Packet, 'additionals'>, code: number): boolean {
+  const isError = (option: EdnsOption): boolean => 'infoCode' in option && option.infoCode === code
+  return additionals.some(({ rdata = [] }) => rdata.some(isError))
 }
 
 function toRecord({

@@ -16,10 +16,10 @@ import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { ReadOwnAccount } from '../../../engine/auth/actions.ts'
 import type { NamespaceAliases } from '../../../engine/namespaces/namespace-aliases.ts'
 import type { Settings } from '../../settings/settings.ts'
-import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { describeSource } from './record-source.ts'
 import type { RecordStore } from '../../../engine/records/record-store.ts'
 import type { DnsForwarding } from './forwarding.ts'
+import type { DnsVisibility } from './visibility.ts'
 import { toNameText } from '../../../core/dns/stored/names.ts'
 
 interface ExplainDeps {
@@ -32,6 +32,7 @@ interface ExplainDeps {
   readonly zones: () => readonly ZoneState[]
   readonly settings: Pick<Settings, 'dns'>
   readonly forwarding: Pick<DnsForwarding, 'isEnabled'>
+  readonly visibility: Pick<DnsVisibility, 'viewOf'>
   /** The DNS workers, which resolve forwarded names on behalf of a client. */
   readonly workers: Pick<DnsWorkerPool, 'resolveForwarded'>
 }
@@ -43,17 +44,14 @@ type Explain<Outcome = Explanation> = (
 
 /**
  * Creates the HTTP handler that explains why DNS answers a name as it does. Any caller may see the
- * answers that DNS would give its own address. Names restricted to certain client networks
- * (split-horizon DNS) are shown only to callers in those networks or with read permission.
+ * answers that DNS would give its own address. Names that only some clients see, because of a view
+ * or because they are not nearby, are shown only to such callers or with read permission.
  */
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
   const { explainer, aliases, snapshot, settings, forwarding } = deps
   const { dns } = settings
-  const viewByNamespace = new Map(
-    dnsViewsOf(settings).flatMap(({ namespaces }, i) => namespaces.map((id) => [id, i + 1])),
-  )
   const explainOne: Explain = (question, grant) => {
     const explanation = explainVisible(deps, question, grant)
     if (explanation.aliasTarget !== undefined) return explainAlias(explanation, grant)
@@ -65,7 +63,7 @@ export function createExplainHandler(
       titleOf: deps.titleOf,
       mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
       isHidden: (namespace) => {
-        const view = viewByNamespace.get(namespace.toLowerCase())
+        const view = deps.visibility.viewOf(namespace)
         return view !== undefined && !explainer.views.includes(view)
       },
     })
@@ -83,7 +81,10 @@ export function createExplainHandler(
     const typed = `${question.name.toLowerCase()}.`
     const name = /^[\w-]+$/.test(question.name) ? tree.complete(typed) : typed
     const isRecord = found.service === undefined && tree.nodes.get(name)?.entry
-    const own = isRecord && found.name !== name ? explain({ ...question, name }) : found
+    const record = isRecord && found.name !== name ? explain({ ...question, name }) : found
+    // The completed name would reveal a record that is withheld from the caller.
+    const own =
+      record.withheld === 'record' && record.location.kind === 'elsewhere' ? found : record
     const source = describeSource(deps.records, own)
     const isDangling =
       source?.kind === 'stored' && own.rcode === 'NXDOMAIN' && own.answers.length > 0
@@ -139,19 +140,61 @@ function isReadable({ service }: Explanation, grant: Grant<ReadOwnAccount>): boo
   return service === undefined || mayReadExplainedService(grant, service)
 }
 
-/** Explains a query from the local zones, within the views that the caller may see. */
+/**
+ * Explains a query from the local zones. The caller learns what DNS tells its own address. It
+ * learns more only about a service or a record that it may read, in two cases:
+ *
+ * - It asks for another client, and gets that client's answer.
+ * - It names no client. It then wants to know about the name, wherever it happens to sit, and gets
+ *   the answer of a client that sees the name, with a note.
+ */
 function explainVisible(
-  { explainer, settings }: ExplainDeps,
+  deps: ExplainDeps,
   question: ExplainQuery,
   grant: Grant<ReadOwnAccount>,
 ): Explanation {
+  const { explainer } = deps
   const isForOther = question.client !== grant.address && !grant.isAdmin
-  const explanation = explainer.explain({ ...question, isForOther })
-  if (!isUnexplained(explanation) || !isForOther || dnsViewsOf(settings).length === 0)
-    return explanation
-  const unrestricted = explainer.explain(question)
-  const isVisible = unrestricted.service !== undefined && isReadable(unrestricted, grant)
-  return isVisible ? unrestricted : explanation
+  const limited = explainer.isNearby(grant.address) ? 'without_views' : 'only_zones'
+  const plain = explainer.explain({ ...question, sight: isForOther ? limited : 'own' })
+  const isImplied = question.isClientImplied === true
+  if (plain.service !== undefined || !(isForOther || isImplied))
+    return explainRefusal(plain, question, grant)
+  const wider = explainer.explain({ ...question, sight: isImplied ? 'everything' : 'own' })
+  const isShown =
+    wider.service === undefined
+      ? plain.withheld !== undefined && wider.withheld === undefined && mayReadName(plain, grant)
+      : isReadable(wider, grant)
+  if (!isShown) return explainRefusal(plain, question, grant)
+  return isImplied ? { ...wider, note: describeHiding(deps, wider, question.client) } : wider
+}
+
+function mayReadName({ name }: Explanation, grant: Grant<ReadOwnAccount>): boolean {
+  return grant.mayAccessRecords('read', toNameText(parseName(name)), false)
+}
+
+/** Says why a client that is not nearby is refused, unless that would reveal a record. */
+function explainRefusal(
+  explanation: Explanation,
+  { client }: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): Explanation {
+  const { withheld, location } = explanation
+  if (withheld === undefined) return explanation
+  if (withheld === 'record' && !mayReadName(explanation, grant)) return explanation
+  const hint =
+    `${client} is not nearby, so it sees only zones and its views; ` +
+    'to admit it, add its network to dns.recursion_allow or to a view (dns.namespace_networks)'
+  return { ...explanation, hint, location: { ...location, kind: 'none' } }
+}
+
+function describeHiding({ visibility }: ExplainDeps, shown: Explanation, client: string): string {
+  const namespace = shown.service?.namespace
+  const cause =
+    namespace !== undefined && visibility.viewOf(namespace) !== undefined
+      ? `a view (dns.namespace_networks) hides this name from ${client}`
+      : `DNS refuses this name to ${client}, which is not nearby (dns.recursion_allow)`
+  return `${cause}; to see a client's answer, add --client ADDRESS`
 }
 
 /** Adds the upstream answer if the name is forwarded and the caller may see that answer. */

@@ -7,27 +7,28 @@ import type { NameServers } from '../../../core/dns/compile/apex.ts'
 import type { ZoneTableSettings } from '../../../core/dns/compile/zone-table.ts'
 import { parseName } from '../../../core/dns/name.ts'
 import { NO_UPDATE_ACCESS } from '../../../core/dns/update/outcome.ts'
-import type { NamespaceId } from '../../../core/registry/ids.ts'
+import type { NamespaceIndex } from '../../../core/registry/namespace-keys.ts'
 import type { Build } from '../../build.ts'
 import { transferAccess } from './transfer-acl.ts'
-import { dnsViewsOf } from '../../settings/dns-views.ts'
 import { forwardData } from './forward-settings.ts'
 import type { Site } from '../../../core/risks/client-kinds.ts'
 import type { AnswersSetting } from '../../settings/sections/dns/answers.ts'
 import { floatingAddressOf } from '../../cluster/floating-address.ts'
 import type { Settings } from '../../settings/settings.ts'
 
-/** Converts the DNS settings to the zone table's configuration. */
+type NamespacePolicies = ReadonlyMap<string, NamespacePolicy>
+
+/** Converts the DNS settings to the zone table's configuration. `DnsVisibility` adds the views. */
 export function zoneTableSettings(
   settings: Settings,
   interfaces: readonly InterfaceAddress[] = [],
+  policies?: NamespacePolicies,
 ): ZoneTableSettings {
   const { dns } = settings
   return {
     zones: dns.zone.map((zone) => parseName(zone)),
     reverseZones: dns.reverseZones.map((zone) => parseName(zone)),
-    ...answerPolicy(settings),
-    views: dnsViewsOf(settings),
+    ...answerPolicy(settings, policies),
     negativeTtl: dns.negativeTtlSeconds,
     failOpen: dns.failOpen,
     nameServers: listNameServers(settings, interfaces),
@@ -51,21 +52,31 @@ export function listNameServers(
 }
 
 /** Returns the default DNS answer policy, which applies unless a service overrides it. */
-export function answerPolicy({ dns }: Settings): AnswerPolicy {
-  const ids = new Set([...dns.namespaceTtl.keys(), ...dns.namespaceAnswers.keys()])
-  const policies = [...ids].map((id): readonly [NamespaceId, NamespacePolicy] => {
-    const ttl = dns.namespaceTtl.get(id)
-    const answers = dns.namespaceAnswers.get(id)
-    const count = answers !== undefined && { answers: numberOf(answers) }
-    return [id, { ...(ttl !== undefined && { ttl }), ...count }]
-  })
+export function answerPolicy(
+  { dns }: Settings,
+  policies: NamespacePolicies = new Map(),
+): AnswerPolicy {
   return {
     ttl: dns.ttlSeconds,
     answers: numberOf(dns.answers),
     locality: dns.localityMode,
     sites: new Set(dns.localities.map(({ cluster }) => cluster.toLowerCase())),
-    namespaces: new Map(policies),
+    namespaces: policies,
   }
+}
+
+/** Returns the answer policies of the namespaces that the settings name, by ID. */
+export function listNamespacePolicies({ dns }: Settings, index: NamespaceIndex): NamespacePolicies {
+  const ttlKeys = index.assign(dns.namespaceTtl.keys(), 'exact')
+  const answersKeys = index.assign(dns.namespaceAnswers.keys(), 'exact')
+  const ids = new Set([...ttlKeys.keys(), ...answersKeys.keys()])
+  const policies = [...ids].map((id): readonly [string, NamespacePolicy] => {
+    const ttl = dns.namespaceTtl.get(ttlKeys.get(id) ?? '')
+    const answers = dns.namespaceAnswers.get(answersKeys.get(id) ?? '')
+    const count = answers !== undefined && { answers: numberOf(answers) }
+    return [id, { ...(ttl !== undefined && { ttl }), ...count }]
+  })
+  return new Map(policies)
 }
 
 /** Returns the networks of `dns.localities`, each with its cluster. */
@@ -102,7 +113,6 @@ export function dnsWorkerConfig(
       localNets: [],
       localities: sitesOf(settings),
       ecsTrusted: dns.ecsTrusted.map(({ text }) => text),
-      audiences: dnsViewsOf(settings),
     },
     access: transferAccess(settings),
     transfersPerSecond: Math.ceil(dns.transfersPerSecond / dns.workers),

@@ -10,12 +10,13 @@ import {
   type NotificationEvent,
 } from '../../../core/notify/notification.ts'
 import { parseReminderInterval } from '../../../core/notify/reminders.ts'
-import type { NamespaceId } from '../../../core/registry/ids.ts'
 import { isShortName } from '../../../kernel/short-name.ts'
 import { BOOLEAN, choice, OPTIONAL_PATH, stringType, textType } from '../value-types.ts'
-import { listType, NAMESPACE } from '../collection-types.ts'
+import { listType, NAMESPACE_KEY } from '../collection-types.ts'
 import { NETWORK, type Network } from '../network.ts'
 import type { DefineSetting } from '../define-setting.ts'
+
+const NAMESPACE = stringType('a namespace', (text) => NAMESPACE_KEY.read(text))
 
 /** The settings of a `[notify.NAME]` section, which defines a webhook for notifications. */
 export interface NotifySettings {
@@ -26,7 +27,7 @@ export interface NotifySettings {
   readonly secretFile: string
   readonly events: readonly NotificationEvent[]
   /** The namespaces to notify about. Empty means all. */
-  readonly namespaces: readonly NamespaceId[]
+  readonly namespaces: readonly string[]
   /** Name patterns of the services and configs to notify about. Empty means all. */
   readonly names: readonly string[]
   readonly remind: string
@@ -85,7 +86,7 @@ export function describeNotify(
         mustMatch: 'value',
       }),
       namespaces: define(`${section}.namespaces`, listType(NAMESPACE, 0), [], {
-        doc: 'IDs of the namespaces to notify about. Empty: all.',
+        doc: 'The namespaces to notify about. Empty: all.',
         mustMatch: 'value',
       }),
       names: define(

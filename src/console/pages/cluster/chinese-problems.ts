@@ -215,6 +215,16 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '用户可以登录，但不会从该角色获得权限。',
     '请更正角色名（如 admin 或 writer@public），或为其添加权限。参见：',
   ],
+  namespace_unmatched: [
+    '{members} 上的 {subject} 中有条目未生效：{detail}。',
+    '该条目不起作用。拼写错误的视图不会隐藏任何名称。',
+    '请更正或删除该条目，或添加该命名空间。列出命名空间：',
+  ],
+  network_refused: [
+    '{detail} 中的客户端向 {members} 查询服务，已被拒绝。',
+    '这些客户端收到 REFUSED，无法解析服务。',
+    '如果它们属于你的站点，请将其网络加入 dns.recursion_allow 或视图，然后运行：',
+  ],
   start_blocked: [
     '{members} 上的 Cairn 将无法再次启动：{detail}',
     '服务器仍使用已加载的内容运行，重启后将无法恢复。',

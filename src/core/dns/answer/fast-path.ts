@@ -5,6 +5,7 @@ import {
   TABLE_HEADER,
   BLOCK_KIND,
   canEnclose,
+  INTERNAL_FLAGS,
   NODE,
   REGISTRY_FLAGS,
 } from '../table/layout.ts'
@@ -46,7 +47,6 @@ const EDE_OPTION = 0x000f_0002
  */
 const SLACK = 4
 const UNDERSCORE = 0x5f
-const NO_VIEWS: readonly number[] = []
 /**
  * Flags of a name in the zone table that rule out an authoritative answer: the name is at or below
  * a delegation, or its zone failed to load.
@@ -72,7 +72,7 @@ export interface FastPathDeps {
     | 'localNets'
     | 'localities'
     | 'nameAliases'
-    | 'audiences'
+    | 'visibility'
     | 'emptyAnswers'
     | 'callers'
     | 'forwardedDomains'
@@ -112,7 +112,7 @@ export class FastPath {
   readonly #cache: FastCacheSource | undefined
   readonly #cacheAnswer: FastCacheAnswer | undefined
   readonly #forwardedDomains: ResponderSettings['forwardedDomains']
-  readonly #views: ViewMatcher | undefined
+  readonly #views: ViewMatcher
   readonly #emptyAnswers: EmptyAnswers | undefined
   readonly #lookups: LookupRecorder | undefined
   /** True if the last query was for a name that is neither local nor cached. */
@@ -138,10 +138,8 @@ export class FastPath {
     this.#forwardedDomains = settings.forwardedDomains
     this.#emptyAnswers = settings.emptyAnswers
     this.#lookups = settings.callers && new LookupRecorder(settings.callers, table, client)
-    const { audiences: views = [] } = settings
     // Queries with an ECS option take the full path.
-    this.#views =
-      views.length === 0 ? undefined : new ViewMatcher(views, client, new ClientSubnet([]))
+    this.#views = new ViewMatcher(settings.visibility, client, new ClientSubnet([]))
     this.#cacheAnswer = cache && new FastCacheAnswer(cache, summary)
   }
 
@@ -160,6 +158,7 @@ export class FastPath {
     const { keyView, nameLength, hash } = query
     let block = this.#finder.findBlock(keyView, 0, nameLength, hash)
     const encloser = block === 0 ? this.#findEncloser(query) : 0
+    if (this.#isForOutsider(block || encloser)) return 0
     const isVariant = encloser !== 0 && this.#mayBeVariant(query, encloser)
     if (isVariant) block = this.#findVariant(query, encloser)
     if (isVariant && block === 0) return 0
@@ -197,9 +196,16 @@ export class FastPath {
     if ((flags & BLOCK_FLAG.LOOSE) !== 0 && isZoneCutType(query.type)) return 0
     if (this.#isEmptyNonTerminal(block)) {
       // The name may have records in one of the client's views, or upstream.
-      if ((this.#views?.find().length ?? 0) > 0 || this.#mayBeForwarded(query)) return 0
+      if (this.#views.find().length > 0 || this.#mayBeForwarded(query)) return 0
     }
     return this.#node.write(packet, base, query, block)
+  }
+
+  /** Returns true if the block is internal and the client is not nearby. 0 is no block. */
+  #isForOutsider(block: number): boolean {
+    if (block === 0) return false
+    const flags = this.#table.getInt32(block + BLOCK.FLAGS, true)
+    return (flags & INTERNAL_FLAGS) !== 0 && !this.#views.isNearby
   }
 
   #mayBeForwarded({ key, nameLength }: FastQuery): boolean {
@@ -233,7 +239,7 @@ export class FastPath {
    */
   #writeMiss(packet: DataView, base: number, query: FastQuery, encloser: number): number {
     if (encloser === 0) return this.#cacheAnswer?.write(packet, base, query) ?? 0
-    const views = this.#views?.find() ?? NO_VIEWS
+    const views = this.#views.find()
     if (views.length > 0) {
       const block = this.#findInViews(views, query)
       return block === 0 ? 0 : this.#write(packet, base, query, block)
@@ -273,7 +279,7 @@ export class FastPath {
     const { key, nameLength, labelCount } = query
     const flags = this.#table.getInt32(encloser + BLOCK.FLAGS, true)
     if ((flags & FULL_PATH_ENCLOSER) !== 0 || labelCount > VARIANT_LABELS_MAX) return 0
-    const views = this.#views?.find() ?? NO_VIEWS
+    const views = this.#views.find()
     const exact = this.#findInViews(views, query)
     if (exact !== 0) return exact
     const apexAt = nameLength - this.#node.apexLength(encloser)

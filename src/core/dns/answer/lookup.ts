@@ -19,6 +19,8 @@
  *
  * 4. A service may be visible only in some views. If a name in a zone of the registry has no data,
  *    the search is repeated in each view of the client, and the first view with data answers.
+ *    A client that is not nearby, an *outsider*, sees only zones and its views. For it, any other
+ *    local name is not local, whether or not the name exists (`#findForOutsider`).
  * 5. A missing name such as `10-0-0-6.db.nacos` may be an SRV target of a MongoDB service.
  * 6. A name that exists at or below a zone cut belongs to the child zone, and is delegated too.
  * 7. While the registry loads, a missing name may still appear. The result is then `NOT_READY`,
@@ -34,6 +36,7 @@ import {
   BLOCK_KIND,
   canEnclose,
   COMPLETENESS,
+  INTERNAL_FLAGS,
   KEY_MARK,
   NODE,
   REGISTRY_FLAGS,
@@ -83,7 +86,15 @@ export const LOOKUP_RESULT = {
   DNAME: 7,
 } as const
 
+/**
+ * What was withheld from an outsider: a `record` outside all zones, an existing `service`, or any
+ * other name of a `generated` zone. A response must not tell whether the name exists.
+ */
+export type Withheld = 'record' | 'service' | 'generated'
+
 const WILDCARD_LABEL = 0x2a
+/** The labels of `service.group.namespace`. Only such a name says which namespace it means. */
+const FULL_NAME_LABELS = 3
 
 /**
  * Looks up a name in the zone table and classifies it as an ordinary name, a service, a wildcard
@@ -117,6 +128,15 @@ export class NameLookup {
    * does not exist.
    */
   encloserAt = 0
+  /** Set if the result is `NOT_LOCAL` only because the client is not nearby. */
+  withheld: Withheld | undefined
+  /**
+   * The caller sets this while it follows an alias from a zone. The operator has published the
+   * service by that alias, so an outsider gets what a nearby client would.
+   */
+  isAliasTarget = false
+  /** True if the last name is in a generated zone or a record outside zones, for an outsider. */
+  isForOutsider = false
   /** The selectors in front of the last name, if that is a service's. */
   readonly selectors: Selectors = new Selectors()
   readonly #table: DataView
@@ -136,7 +156,7 @@ export class NameLookup {
   #canonicalHash = 0
 
   /**
-   * `views` finds the split-horizon views of the current client. Omit it if all names are visible
+   * `views` finds out what the current client may see. Omit it if all names are visible
    * to all clients.
    */
   constructor(
@@ -167,10 +187,12 @@ export class NameLookup {
   ): void {
     this.cutAt = 0
     this.#canonicalHash = 0
+    this.withheld = undefined
     this.#find(key, view, length, labelAt, labelCount)
-    if (this.#views !== undefined && this.#mayBeInView) {
-      this.#findInViews(key, view, length, labelAt, labelCount)
-    }
+    this.isForOutsider = this.#isHidden(this.block) && !this.#isPublicAnyway
+    if (this.isForOutsider) {
+      if (!this.#findForOutsider(key, view, length, labelAt, labelCount)) return
+    } else if (this.#mayBeInView) this.#findInViews(key, view, length, labelAt, labelCount)
     if (this.result === LOOKUP_RESULT.NO_SUCH_NAME && isAddressLabel(key)) {
       this.#findSeed(key, length)
     }
@@ -184,6 +206,85 @@ export class NameLookup {
     if (this.#emptyAnswers !== undefined && this.#isEmptyServiceName) {
       this.#recordEmptyAnswer(key, view, length, labelAt, labelCount)
     }
+  }
+
+  /** Makes the last name not local, so that the client is refused. */
+  withhold(what: Withheld): void {
+    this.withheld = what
+    this.selectors.reset()
+    this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
+  }
+
+  /** Returns true if a block is internal, and the client is an outsider. */
+  #isHidden(block: number): boolean {
+    return block !== 0 && this.hasFlag(block, INTERNAL_FLAGS) && this.#views?.isNearby === false
+  }
+
+  /** True if a zone has published the internal block that was found last. */
+  get #isPublicAnyway(): boolean {
+    if (this.isLoose) return false
+    if (this.hasFlag(this.apex, BLOCK_FLAG.DYNAMIC)) return this.isAliasTarget
+    // The name is in a stored zone within a generated reverse zone. Its records are public, but a
+    // denial would tell the unused addresses from those of instances.
+    return this.result !== LOOKUP_RESULT.NO_SUCH_NAME
+  }
+
+  /**
+   * Step 4 for an outsider. Returns false if the name is withheld. It is answered in these cases:
+   *
+   * - It is the apex, and the client is in some view. A resolver that follows a delegation to the
+   *   zone asks for the apex first.
+   * - One of the client's views has the name, or names below it.
+   * - It is missing from a namespace that the client may see, and so gets NXDOMAIN.
+   */
+  #findForOutsider(
+    key: Uint8Array,
+    view: DataView,
+    length: number,
+    labelAt: Uint8Array,
+    labelCount: number,
+  ): boolean {
+    const { block, apex, isLoose } = this
+    const exists = this.result === LOOKUP_RESULT.NAME
+    const viewId = isLoose ? undefined : this.#views?.find()[0]
+    if (viewId !== undefined) {
+      if (exists && this.hasFlag(block, BLOCK_FLAG.APEX)) return true
+      this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, apex)
+      this.#findInViews(key, view, length, labelAt, labelCount)
+      if (this.result !== LOOKUP_RESULT.NO_SUCH_NAME) return true
+      if (this.#endsInVisibleNamespace(key, length, labelAt, labelCount, viewId)) return true
+    }
+    const isService = exists && !this.isNode(block)
+    this.withhold(isLoose ? 'record' : isService ? 'service' : 'generated')
+    return false
+  }
+
+  /**
+   * Returns true if a missing name has the form `service.group.namespace.ZONE`, and the client's
+   * views have `namespace.ZONE`. `viewId` is any of those views. Keeps the result NO_SUCH_NAME.
+   */
+  #endsInVisibleNamespace(
+    key: Uint8Array,
+    length: number,
+    labelAt: Uint8Array,
+    labelCount: number,
+    viewId: number,
+  ): boolean {
+    const { apex } = this
+    const apexAt = length - this.#table.getInt32(apex + NODE.NAME_LENGTH, true)
+    let labels = labelCount
+    while ((labelAt[labels] ?? 0) > apexAt) labels--
+    // A view has a copy of the apex of each service zone, but not of a reverse zone.
+    const apexInView = this.#shortened
+    apexInView.copyWithout(key, 0, apexAt, length)
+    apexInView.key[apexInView.length - 1] = viewId
+    const isServiceZone = this.#finder.find(apexInView.view, 0, apexInView.length) !== 0
+    if (!isServiceZone || labels < FULL_NAME_LABELS) return false
+    this.#findShortened(key, 0, labelAt[labels - 1] ?? 0, length)
+    const isVisible = this.result !== LOOKUP_RESULT.NO_SUCH_NAME
+    this.selectors.reset()
+    this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, apex)
+    return isVisible
   }
 
   get #isEmptyServiceName(): boolean {
@@ -234,11 +335,12 @@ export class NameLookup {
   }
 
   /**
-   * Returns the table offset of the data for exactly this name, or 0. Used for targets in the
-   * additional section.
+   * Returns the table offset of the data for exactly this name, or 0 if the client may not see
+   * any. Used for targets in the additional section.
    */
   findExact(view: DataView, length: number): number {
-    return this.#finder.find(view, 0, length)
+    const block = this.#finder.find(view, 0, length)
+    return this.#isHidden(block) ? 0 : block
   }
 
   /**
@@ -339,13 +441,16 @@ export class NameLookup {
     const name = this.#shortened
     name.copyWithout(key, from, to, length)
     this.#find(name.key, name.view, name.length, name.labelAt, name.labelCount)
-    if (this.#views !== undefined && this.#mayBeInView) {
+    // An outsider sees nothing of what the search has found outside the views.
+    if (this.isForOutsider) this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.apex)
+    if (this.#mayBeInView) {
       this.#findInViews(name.key, name.view, name.length, name.labelAt, name.labelCount)
     }
     return this.#hasData
   }
 
   get #mayBeInView(): boolean {
+    if (this.#views?.hasViews !== true) return false
     return this.block !== 0 && this.hasFlag(this.block, REGISTRY_FLAGS) && !this.#hasData
   }
 

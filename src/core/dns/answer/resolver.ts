@@ -2,7 +2,7 @@ import { ALIAS_QUERY_TYPE, PSEUDO_TYPE, EDE, isZoneCutType, RCODE, TYPE } from '
 import type { ForwardedDomains } from '../forward/forwarded-domains.ts'
 import { FORWARD_LOOKUP, type ForwardedNames } from '../forward/forwarded-names.ts'
 import type { LocalZones } from '../forward/local-zones.ts'
-import { BLOCK_FLAG, rolesUntilOffset } from '../table/layout.ts'
+import { BLOCK_FLAG, INTERNAL_FLAGS, rolesUntilOffset } from '../table/layout.ts'
 import { AdditionalWriter } from './additional.ts'
 import { DenialWriter } from './denial.ts'
 import { LOOKUP_RESULT, type NameLookup } from './lookup.ts'
@@ -24,6 +24,7 @@ const RD = 0x0100
 const TTL_OFFSET = 6
 const RDLENGTH_OFFSET = 10
 const NAME_MAX = 255
+const UNDERSCORE = 0x5f
 /** TTL of the synthesized answer to ANY queries, whose content never changes. */
 const ANY_TTL = 3600
 /** RDATA of `HINFO "RFC8482" ""`, the minimal answer to ANY queries (RFC 8482 §4.2). */
@@ -43,6 +44,8 @@ export interface ResolverDeps {
   readonly stopsAtServices: boolean
   readonly monotonicNow: (() => number) | undefined
   readonly lookups: LookupRecorder | undefined
+  /** Called when a client that is not nearby has asked for an existing service. */
+  readonly onServiceWithheld: () => void
 }
 
 /**
@@ -73,6 +76,7 @@ export class Resolver {
   readonly #stopsAtServices: boolean
   readonly #monotonicNow: (() => number) | undefined
   readonly #lookups: LookupRecorder | undefined
+  readonly #onServiceWithheld: () => void
   /** The type of the current query. Undefined for `_why`, which is no use of a name. */
   #usedType: number | undefined
   /** Message offsets of the names in the CNAME chain. */
@@ -108,6 +112,7 @@ export class Resolver {
     this.#stopsAtServices = deps.stopsAtServices
     this.#monotonicNow = deps.monotonicNow
     this.#lookups = deps.lookups
+    this.#onServiceWithheld = deps.onServiceWithheld
   }
 
   /** Writes the answer records to the message, and sets `rcode`, `isAuthoritative` and `ede`. */
@@ -126,12 +131,25 @@ export class Resolver {
     this.#targetSet.isGlue = false
     const { key, keyView, labelAt } = query
     this.#usedType = startsWithWhy(key) ? undefined : query.type
+    this.#lookup.isAliasTarget = false
     this.#lookup.run(key, keyView, query.nameLength, labelAt, query.labelCount)
+    if (this.#lookup.isForOutsider) this.#noteOutsider(query.type)
     this.qnameResult = this.#lookup.result
     const isOfParent = query.type === TYPE.DS || (isZoneCutType(query.type) && this.#lookup.isLoose)
     if (isOfParent && this.#answerFromParent(query)) return
     this.#followChain(query)
     this.#writeTrailingSections()
+  }
+
+  /** Handles the query name of a client that is not nearby, after its lookup. */
+  #noteOutsider(type: number): void {
+    const lookup = this.#lookup
+    if (lookup.withheld === 'service') this.#onServiceWithheld()
+    // The zone's own NS records name servers whose addresses the client would not get. A resolver
+    // that preferred them to those of the delegation could not reach the zone any more.
+    const isApex =
+      lookup.result === LOOKUP_RESULT.NAME && lookup.hasFlag(lookup.block, BLOCK_FLAG.APEX)
+    if (isApex && type === TYPE.NS) lookup.withhold('generated')
   }
 
   /**
@@ -187,6 +205,7 @@ export class Resolver {
       const isForwarded =
         this.#forwarded?.isEnabled === true && this.#lookup.result === LOOKUP_RESULT.NOT_LOCAL
       hasForwarded ||= isForwarded
+      const { result, block } = this.#lookup
       const target = isForwarded
         ? this.#resolveForwarded(query, owner, length, hop)
         : this.#resolveLocal(query, owner, length, hop)
@@ -197,8 +216,23 @@ export class Resolver {
         return
       }
       owner = target
+      this.#lookup.isAliasTarget ||= this.#isPublishingAlias(result, block, query.type, target)
       length = this.#lookUpTarget(query, target)
     }
+  }
+
+  /**
+   * Returns true if a CNAME publishes its target to clients that are not nearby. `result` and
+   * `block` are those of the CNAME's owner, and `target` is a message offset. The CNAME must be a
+   * record of a zone. It publishes the addresses of a service, or its SRV records if it points to a
+   * name such as `_http._tcp.web.nacos`, but not the service's diagnostics.
+   */
+  #isPublishingAlias(result: number, block: number, type: number, target: number): boolean {
+    if (result !== LOOKUP_RESULT.NAME && result !== LOOKUP_RESULT.WILDCARD) return false
+    if (this.#lookup.hasFlag(block, INTERNAL_FLAGS)) return false
+    if (type !== TYPE.SRV) return type === TYPE.A || type === TYPE.AAAA
+    const { view, start } = this.#message
+    return view.getUint8(start + target + 1) === UNDERSCORE
   }
 
   /** Records a lookup of the name, wildcard, delegation or DNAME that has just been found. */
@@ -243,8 +277,12 @@ export class Resolver {
     this.isAuthentic = false
     const { result, block, apex } = this.#lookup
     switch (result) {
-      case LOOKUP_RESULT.NOT_LOCAL:
-        return this.#endChain(hop, RCODE.REFUSED, EDE.NOT_AUTHORITATIVE)
+      case LOOKUP_RESULT.NOT_LOCAL: {
+        // A withheld record must look like any other outside name, or the code would reveal it.
+        const { withheld = 'record' } = this.#lookup
+        const ede = withheld === 'record' ? EDE.NOT_AUTHORITATIVE : EDE.PROHIBITED
+        return this.#endChain(hop, RCODE.REFUSED, ede)
+      }
       case LOOKUP_RESULT.NOT_READY:
         return this.#failNotReady()
       case LOOKUP_RESULT.DELEGATED:
@@ -386,6 +424,7 @@ export class Resolver {
     const lookup = this.#lookup
     const nodes = this.#nodes
     const { apex } = lookup
+    lookup.isAliasTarget = true
     this.#lookUpAlias(query, lookup.block)
     this.#recordUse()
     const { result, block } = lookup
@@ -404,7 +443,7 @@ export class Resolver {
     return 0
   }
 
-  /** Answers with the name of an ALIAS's target, if the client's views let it see that name. */
+  /** Answers with the name of an ALIAS's target, if the client may look that name up itself. */
   #writeAliasTarget(query: DnsQuery, owner: number, length: number): number {
     const message = this.#message
     const { apex, block } = this.#lookup

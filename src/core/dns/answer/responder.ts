@@ -17,7 +17,7 @@ import { findTsigKey, isStoredKey, readTsig, TSIG_ERROR } from '../transfer/tsig
 import { TsigGuard, type WallSeconds } from '../transfer/tsig-guard.ts'
 import type { UpdateGate } from '../update/update-gate.ts'
 import { ChaosAnswer } from './chaos.ts'
-import { ViewMatcher, type ViewAcl } from '../locality/views.ts'
+import { ViewMatcher, type Visibility } from '../locality/views.ts'
 import { ClientSubnet } from '../locality/client-subnet.ts'
 import { DnsClient } from '../message/client.ts'
 import { SelectionContext, type SelectionSettings } from './selection-context.ts'
@@ -44,10 +44,12 @@ export interface ResponderSettings extends SelectionSettings {
   readonly nameAliases: NameAliases
   readonly forwardedDomains?: ForwardedDomains
   /**
-   * Split-horizon views that restrict namespaces to certain client networks. Must be the same views
-   * that were used to build the zone table.
+   * Says which clients see which names. Its views must have the numbers that the zone table uses.
+   * If absent, all clients see all names.
    */
-  readonly audiences?: readonly ViewAcl[]
+  readonly visibility?: Visibility
+  /** Receives each client that is refused an existing service because it is not nearby. */
+  readonly onServiceWithheld?: ((client: DnsClient) => void) | undefined
   /** TSIG keys and zone transfer permissions. If absent, no transfers are allowed. */
   readonly transfer?: {
     readonly access: TransferAccess
@@ -127,11 +129,8 @@ export class Responder {
   /** Verifies TSIG-signed queries and signs their responses (RFC 8945). */
   readonly tsig: TsigGuard
   readonly rrl: RrlPolicy | undefined
-  /**
-   * Finds the split-horizon views that the client may see. Undefined if all names are visible to
-   * all clients.
-   */
-  readonly views: ViewMatcher | undefined
+  /** Finds out what the client may see. */
+  readonly views: ViewMatcher
   /** Lookup state for the final name of the last response, after following CNAMEs. */
   readonly lookup: NameLookup
   #isTransfer = false
@@ -171,8 +170,7 @@ export class Responder {
     this.message = new MessageWriter(output)
     const { message, client, query } = this
     const subnet = new ClientSubnet(settings.ecsTrusted ?? [])
-    const { audiences = [] } = settings
-    this.views = audiences.length === 0 ? undefined : new ViewMatcher(audiences, client, subnet)
+    this.views = new ViewMatcher(settings.visibility, client, subnet)
     const lookup = new NameLookup(memory, settings.nameAliases, this.views, settings.emptyAnswers)
     this.lookup = lookup
     const { selectors } = lookup
@@ -202,6 +200,7 @@ export class Responder {
       stopsAtServices,
       monotonicNow: settings.monotonicNow,
       lookups: settings.callers && new LookupRecorder(settings.callers, table, client),
+      onServiceWithheld: () => settings.onServiceWithheld?.(client),
     })
   }
 
@@ -372,14 +371,16 @@ export class Responder {
   }
 
   /**
-   * Returns true if the response should be SERVFAIL instead of REFUSED. This applies when a client
-   * exempt from rate limiting requests recursion for a name that cannot be forwarded. REFUSED would
-   * make a stub resolver abandon its search list before it tries a local zone.
+   * Returns true if the response should be SERVFAIL instead of REFUSED. This applies when a nearby
+   * client that is exempt from rate limiting requests recursion for a name that cannot be
+   * forwarded. REFUSED would make a stub resolver abandon its search list before it tries a local
+   * zone.
    */
   #isRecursionUnavailable(): boolean {
     const { rcode, ede } = this.#resolver
     if (rcode !== RCODE.REFUSED || ede !== EDE.NOT_AUTHORITATIVE) return false
-    return (this.query.flags & RD) !== 0 && this.rrl?.isExempt(this.client) === true
+    const isLocalClient = this.views.isNearby && this.rrl?.isExempt(this.client) === true
+    return (this.query.flags & RD) !== 0 && isLocalClient
   }
 
   #answerTransfer(): void {

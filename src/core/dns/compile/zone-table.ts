@@ -28,7 +28,7 @@ import { hasSameRouting, type Instance } from '../../registry/instance.ts'
 import { isStandby, type Selector } from '../../registry/routing.ts'
 import { protocolToken } from './record-targets.ts'
 import { ShardedMap } from './sharded-map.ts'
-import { createRestrictedView, DnsView } from './view.ts'
+import { createRestrictedView, DnsView, type DnsViewDeps } from './view.ts'
 import { StaticZone, type ZoneChange } from './static-zone.ts'
 import { TableWriter } from './table-writer.ts'
 import type { ZoneImage } from './zone-image.ts'
@@ -47,12 +47,13 @@ export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   readonly negativeTtl: number
   readonly failOpen: boolean
   readonly nameServers: NameServers
-  /**
-   * Split-horizon views, each with the namespaces that only the view's clients can resolve. The
-   * first view in the list has number 1. Namespace IDs must be lower-case, because DNS ignores
-   * case.
-   */
-  readonly views?: readonly { readonly namespaces: readonly string[] }[]
+  /** The views to begin with. See `setViews`. */
+  readonly views?: readonly ViewContent[]
+}
+
+/** The namespaces of a split-horizon view. Their IDs are lower-case, because DNS ignores case. */
+export interface ViewContent {
+  readonly namespaces: readonly string[]
 }
 
 /** Adapts the stored records to a zone file. `image` is undefined if the file is being removed. */
@@ -67,6 +68,17 @@ interface ServiceEntry {
    * some zones may then differ from `service`.
    */
   isSynced: boolean
+  /** True if the settings of the service's namespace have changed since it was compiled. */
+  isOutdated: boolean
+  /** The view that holds `inZones`. */
+  readonly view: DnsView
+}
+
+const NO_SERVICE: Omit<ServiceEntry, 'view'> = {
+  service: undefined,
+  inZones: [],
+  isSynced: false,
+  isOutdated: false,
 }
 
 /**
@@ -77,15 +89,17 @@ interface ServiceEntry {
 export class ZoneTable {
   readonly #writer: TableWriter
   /**
-   * The split-horizon views, indexed by view number. View 0 holds the names that all clients can
-   * resolve.
+   * The split-horizon views, indexed by view number. View 0 holds the names that all nearby clients
+   * can resolve. A view that is no longer used stays, without services.
    */
-  readonly #views: readonly [DnsView, ...DnsView[]]
-  /**
-   * Maps a lower-case namespace ID to the split-horizon view that the namespace is restricted to.
-   * Empty if all clients can resolve all namespaces.
-   */
-  readonly #viewsByNamespace: ReadonlyMap<string, DnsView>
+  readonly #views: [DnsView, ...DnsView[]]
+  readonly #viewDeps: Omit<DnsViewDeps, 'writer'>
+  /** Maps a lower-case namespace ID to the number of its view. Other namespaces are in view 0. */
+  #viewNumbers: ReadonlyMap<string, number> = new Map()
+  /** The highest number of a view in use. */
+  #viewCount = 0
+  /** True if the namespace with the ID `ns` has services. */
+  #hasNsServices = false
   readonly #staticZones = new Map<string, StaticZone>()
   readonly #dynamicApexes: readonly Uint8Array[]
   /**
@@ -130,19 +144,36 @@ export class ZoneTable {
     this.#ownAddresses = nameServers
     this.#putOwnAddresses()
     for (const content of Object.values(this.#dynamic).flat()) putDynamicApex(writer, content)
-    const deps = { names: zones, reverse, policy: settings }
-    const { views = [] } = settings
-    const restricted = views.map(({ namespaces }, i) => {
-      const view = createRestrictedView({ ...deps, writer: writer.forView(i + 1) })
-      return { namespaces, view }
-    })
-    this.#views = [new DnsView({ ...deps, writer }), ...restricted.map(({ view }) => view)]
-    this.#viewsByNamespace = new Map(
-      restricted.flatMap(({ namespaces, view }) => namespaces.map((id) => [id, view] as const)),
+    this.#viewDeps = { names: zones, reverse, policy: settings }
+    this.#views = [new DnsView({ ...this.#viewDeps, writer })]
+    this.setViews(settings.views ?? [])
+    this.#createViews()
+  }
+
+  /**
+   * Assigns namespaces to views. The first view in the list has number 1. A published service moves
+   * to its new view at the next `publish` after `invalidate`.
+   */
+  setViews(views: readonly ViewContent[]): void {
+    this.#viewCount = views.length
+    this.#viewNumbers = new Map(
+      views.flatMap(({ namespaces }, i) => namespaces.map((id) => [id, i + 1] as const)),
     )
-    // Never treat `ns` as an alias in this case, so that answers do not reveal whether the
-    // restricted namespace exists.
-    if (this.#viewsByNamespace.has('ns')) writer.setNsTaken(true)
+    this.#updateNsTaken()
+  }
+
+  /** Makes the next `publish` compile a service although only its settings have changed. */
+  invalidate(ref: ServiceRef): void {
+    const entry = this.#services.get(serviceId(ref))
+    if (entry !== undefined) entry.isOutdated = true
+  }
+
+  /**
+   * `ns` stands for the public namespace, unless a namespace has that ID. A view of `ns` has the
+   * same effect, so that answers do not reveal whether the restricted namespace exists.
+   */
+  #updateNsTaken(): void {
+    this.#writer.setNsTaken(this.#hasNsServices || this.#viewNumbers.has('ns'))
   }
 
   /** For the compiler of stored records. */
@@ -278,9 +309,12 @@ export class ZoneTable {
   publish(ref: ServiceRef, snapshot: Snapshot): boolean {
     const id = serviceId(ref)
     const after = findService(snapshot, ref)
-    const entry = this.#services.get(id) ?? { service: undefined, inZones: [], isSynced: false }
+    const view = this.#viewOf(ref)
+    const entry = this.#services.get(id) ?? { ...NO_SERVICE, view }
+    if (entry.view !== view) return this.#move(ref, entry, snapshot)
     const before = entry.service
-    if (before === after && (after !== undefined || entry.inZones.length === 0)) return true
+    if (entry.isOutdated) entry.isSynced = false
+    else if (before === after && (after !== undefined || entry.inZones.length === 0)) return true
     if (entry.isSynced && before && after && hasSameAnswers(before, after)) {
       entry.service = after
       return false
@@ -290,16 +324,32 @@ export class ZoneTable {
       entry.inZones = this.#dynamic.names.map(() => undefined)
       this.#services.set(id, entry)
     }
-    const view = this.#viewOf(ref)
     view.publish(entry.inZones, after)
     entry.service = after
+    entry.isOutdated = false
     if (after === undefined) this.#services.delete(id)
-    if (ref.namespace === 'ns' && !this.#viewsByNamespace.has('ns')) {
-      this.#writer.setNsTaken(snapshot.namespaces.has(ref.namespace))
+    if (ref.namespace === 'ns') {
+      this.#hasNsServices = snapshot.namespaces.has(ref.namespace)
+      this.#updateNsTaken()
     }
     view.publishHosts(before, after)
     entry.isSynced = true
     return true
+  }
+
+  /**
+   * Publishes a service in its new view, and then removes it from the former one. A client that is
+   * in both views thus never misses it. The removal also happens if the table is full, because the
+   * service must not stay visible to the former view's clients.
+   */
+  #move(ref: ServiceRef, former: ServiceEntry, snapshot: Snapshot): boolean {
+    this.#services.delete(serviceId(ref))
+    try {
+      return this.publish(ref, snapshot)
+    } finally {
+      former.view.publish(former.inZones, undefined)
+      former.view.publishHosts(former.service, undefined)
+    }
   }
 
   /** Returns up to `limit` services that have an instance at an address, in any view. */
@@ -309,10 +359,18 @@ export class ZoneTable {
   }
 
   #viewOf({ namespace }: ServiceRef): DnsView {
-    const [publicView] = this.#views
-    return this.#viewsByNamespace.size === 0
-      ? publicView
-      : (this.#viewsByNamespace.get(namespace.toLowerCase()) ?? publicView)
+    const views = this.#views
+    if (this.#viewCount === 0) return views[0]
+    this.#createViews()
+    return views[this.#viewNumbers.get(namespace.toLowerCase()) ?? 0] ?? views[0]
+  }
+
+  /** Throws `too_large` if the table is full. `publish` calls it, because that is retried. */
+  #createViews(): void {
+    while (this.#views.length <= this.#viewCount) {
+      const writer = this.#writer.forView(this.#views.length)
+      this.#views.push(createRestrictedView({ ...this.#viewDeps, writer }))
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import { LOCALITY_SCOPE } from '../selection/selection.ts'
 import { Responder, type ResponderSettings } from '../answer/responder.ts'
 import { isFilteredByToken } from '../selection/sections.ts'
 import { ipLabel } from '../labels.ts'
+import type { Withheld } from '../answer/lookup.ts'
 import { formatName, parseName } from '../name.ts'
 import { TYPE, RCODE } from '../protocol.ts'
 import { TABLE_HEADER, ROW_FAMILY, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
@@ -56,11 +57,10 @@ export interface ExplainQuery {
   readonly isTyped?: boolean
   /** True to answer from local zones only, without forwarding. */
   readonly isOwnOnly?: boolean
-  /**
-   * True to simulate the query without any restricted split-horizon view, even if `client` belongs
-   * to one. Keeps the names in those views hidden from the API caller.
-   */
-  readonly isForOther?: boolean
+  /** True if the API caller has named no client, so that `client` is the caller's own address. */
+  readonly isClientImplied?: boolean
+  /** What the client sees, if that is not what its address entitles it to. */
+  readonly sight?: Responder['client']['sight']
 }
 
 /** Describes whether a simulated DNS response includes an instance, and why. */
@@ -104,6 +104,10 @@ export interface Explanation {
   readonly answers: readonly FormattedRecord[]
   /** Human-readable reason why there is no answer, or a suggested name. */
   readonly hint?: string | undefined
+  /** Set if the client is refused because it is not nearby. It tells whether the name exists. */
+  readonly withheld?: Withheld | undefined
+  /** Says that the client would not get the answer that is shown, and why. */
+  readonly note?: string | undefined
   /** The stored record, stored zone or zone file that has the queried name. */
   readonly source?: (AnswerSource & { readonly text: string }) | undefined
   /** A similar name that belongs to an existing service. */
@@ -163,7 +167,11 @@ export class Explainer {
 
   /** Numbers of the split-horizon views that the last simulated client may see. */
   get views(): readonly number[] {
-    return this.#responder.views?.find() ?? []
+    return this.#responder.views.find()
+  }
+
+  isNearby(address: string): boolean {
+    return this.#responder.views.nearby?.hasAddress(address) ?? true
   }
 
   /**
@@ -194,6 +202,7 @@ export class Explainer {
         hasAnswers: answers.length > 0,
         hasInstances: hasSelection,
       }),
+      withheld: responder.lookup.withheld,
       isTruncated: responder.message.isTruncated,
       serial: this.#memory.view.getUint32(TABLE_HEADER.SERIAL, true),
       answers,
@@ -270,14 +279,14 @@ function countField(type: number): number {
 }
 
 function setClient({ client }: Responder, query: ExplainQuery): void {
-  const { client: text, isTcp, isForOther = false } = query
+  const { client: text, isTcp, sight = 'own' } = query
   const v4 = parseIPv4(text.startsWith('::ffff:') ? text.slice(7) : text)
   const v6 = v4 === undefined ? parseIPv6(text) : undefined
   if (v4 !== undefined) client.setV4(v4)
   else if (v6 !== undefined) client.setV6(v6)
   else throw invalid(`client must be an IP address, got ${text}`)
   client.isTcp = isTcp
-  client.isViewHidden = isForOther
+  client.sight = sight
 }
 
 /**

@@ -6,8 +6,7 @@
  * 2. that of a large cloud's resolver, which serves the customer's private zones, or
  * 3. in a network to which this host is directly attached.
  */
-import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
-import { INTERNAL_NETWORKS } from '../locality/private-networks.ts'
+import { INTERNAL_NETWORKS } from '../message/private-networks.ts'
 import { AddressSet } from '../message/address-set.ts'
 import { parseUpstream } from './upstream-address.ts'
 
@@ -32,15 +31,12 @@ const CLOUD_RESOLVERS: readonly string[] = [
 
 /** `attached` lists the networks of this host's addresses in CIDR notation. */
 export function isPrivateServer(address: string, attached: readonly string[]): boolean {
-  return (
-    isInternalAddress(address) ||
-    contains(new AddressSet([...CLOUD_RESOLVERS, ...attached]), address)
-  )
+  return new AddressSet([...INTERNAL_NETWORKS, ...CLOUD_RESOLVERS, ...attached]).hasAddress(address)
 }
 
 /** Returns true if an address, which may have a zone ID, is not reached over the Internet. */
 export function isInternalAddress(address: string): boolean {
-  return contains(INTERNAL, address)
+  return INTERNAL.hasAddress(address)
 }
 
 /** Returns a warning if servers that are chosen by speed are partly private and partly public. */
@@ -57,11 +53,4 @@ export function findMixedListWarning(servers: readonly string[]): string | undef
 /** Takes a server as `address:port`, and disregards the networks of this host. */
 function isPrivateAnywhere(server: string): boolean {
   return isPrivateServer(parseUpstream(server)?.address ?? '', [])
-}
-
-function contains(networks: AddressSet, text: string): boolean {
-  const [address = ''] = text.split('%')
-  const v6 = parseIPv6(address)
-  const v4 = parseIPv4(address) ?? -1
-  return networks.has({ v4, isV6: v6 !== undefined, v6: v6 ?? new Uint8Array(16) })
 }

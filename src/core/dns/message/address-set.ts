@@ -31,6 +31,14 @@ export class AddressSet {
     for (const { base, bits } of this.#v6) if (hasPrefix(v6, base, bits)) return true
     return false
   }
+
+  /** Like `has`, for an address as text. It may have a zone ID, or be IPv4-mapped. Allocates. */
+  hasAddress(text: string): boolean {
+    const [address = ''] = text.replace(/^::ffff:(?=.*\.)/, '').split('%')
+    const v6 = parseIPv6(address)
+    const v4 = parseIPv4(address) ?? -1
+    return this.has({ v4, isV6: v6 !== undefined, v6: v6 ?? new Uint8Array(16) })
+  }
 }
 
 export function isCidr(text: string): boolean {

@@ -1,4 +1,10 @@
 /**
+ * Which names a client sees. Real queries always have `own`. The other values serve queries that
+ * are simulated for an API caller, who may be entitled to less or to more than the client.
+ */
+type Sight = 'own' | 'without_views' | 'only_zones' | 'everything'
+
+/**
  * The sender of the current DNS query. One instance per thread, which the server fills in for each
  * message.
  */
@@ -10,11 +16,7 @@ export class DnsClient {
   isTcp = false
   /** True if the query arrived over TLS. */
   isEncrypted = false
-  /**
-   * True if restricted split-horizon views must be ignored. Set when the query is simulated for an
-   * API caller who must not see those views.
-   */
-  isViewHidden = false
+  sight: Sight = 'own'
   /**
    * Time at which the message was read, in Unix milliseconds. Unix time is used because it is the
    * same in all threads.

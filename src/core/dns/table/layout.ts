@@ -164,6 +164,12 @@ export const BLOCK_FLAG = {
 /** The flags of a name below which the service registry can add names. */
 export const REGISTRY_FLAGS: number = BLOCK_FLAG.DYNAMIC | BLOCK_FLAG.AMONG_INSTANCES
 
+/**
+ * The flags of a name that only nearby clients may see, unless a view or a zone says otherwise:
+ * the names in and around the generated zones, and the records outside all zones.
+ */
+export const INTERNAL_FLAGS: number = REGISTRY_FLAGS | BLOCK_FLAG.LOOSE
+
 /** Returns true if a name with these flags can be the closest encloser of the names below it. */
 export function canEnclose(flags: number): boolean {
   return (flags & (BLOCK_FLAG.LOOSE | BLOCK_FLAG.WILDCARD)) !== BLOCK_FLAG.LOOSE

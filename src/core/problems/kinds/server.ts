@@ -4,6 +4,7 @@ import { ETCD_YAML_PROBLEMS, type EtcdYamlProblemCode } from './etcd-yaml.ts'
 import type { ServerProblemFacts, DashboardEntry, ProblemTable } from './problem-kind.ts'
 import { ZONE_PROBLEMS, type ZoneProblemCode } from './zones.ts'
 import { RECORD_PROBLEMS, type RecordProblemCode } from './records.ts'
+import { VIEW_PROBLEMS, type ViewProblemCode } from './views.ts'
 import { WEBHOOK_PROBLEMS, type WebhookProblemCode } from './webhooks.ts'
 
 export const CRASH_WINDOW_MS = 900_000
@@ -40,6 +41,7 @@ export type ServerProblemCode =
   | ZoneProblemCode
   | 'zone_broken'
   | RecordProblemCode
+  | ViewProblemCode
   | 'checks_cut_off'
   | 'clients_cut_off'
   | 'backup_overdue'
@@ -423,6 +425,7 @@ export const SERVER_PROBLEMS: ProblemTable<
   },
   ...ZONE_PROBLEMS,
   ...RECORD_PROBLEMS,
+  ...VIEW_PROBLEMS,
   zone_broken: {
     label: 'A zone file has errors',
     severity: 'warning',

@@ -33,6 +33,7 @@ async function explainAs(...readable: readonly string[]): Promise<Explanation> {
     snapshot: () => dns.snapshot,
     settings: resolved.settings,
     forwarding: { isEnabled: true },
+    visibility: { viewOf: () => undefined },
     workers: { resolveForwarded: () => Promise.reject(new Error('no name is forwarded')) },
   })
   const may = ({ namespace }: { namespace: string }): boolean => readable.includes(namespace)

@@ -147,7 +147,7 @@ describe('a service whose instances are host names', () => {
     const views = [
       { networks: [{ octets: Uint8Array.of(10, 1, 0, 0), bits: 16 }], namespaces: ['prod'] },
     ]
-    const dns = createFixture({ table: { views }, responder: { audiences: views } })
+    const dns = createFixture({ table: { views }, responder: { visibility: { views } } })
     dns.put(ref('pg', 'shop', 'prod'), [at('10.0.0.1')])
     dns.put(ref('db'), [at('pg.shop.prod.nacos')])
     expect(dns.lookup('db.nacos')).toBe('NXDOMAIN')

@@ -75,7 +75,7 @@ test('a seed in a restricted namespace resolves only from its networks', () => {
   const views = [
     { networks: [{ octets: Uint8Array.of(10, 1, 0, 0), bits: 16 }], namespaces: ['prod'] },
   ]
-  const dns = new DnsFixture({ table: { views }, responder: { audiences: views } })
+  const dns = new DnsFixture({ table: { views }, responder: { visibility: { views } } })
   dns.put(ref('db', 'shop', 'prod'), [at('10.0.0.1', MONGO)])
   dns.put(ref('web'), [at('10.0.0.1')])
   expect(dns.lookup('10-0-0-1.db.shop.prod.nacos')).toBe('NXDOMAIN')

@@ -182,7 +182,7 @@ describe('extra names', () => {
     const views = [
       { namespaces: ['prod'], networks: [{ octets: Uint8Array.of(10, 0, 0, 0), bits: 8 }] },
     ]
-    const dns = new DnsFixture({ table: { views }, responder: { audiences: views } })
+    const dns = new DnsFixture({ table: { views }, responder: { visibility: { views } } })
     dns.put(refOf('web', 'shop', 'prod'), list, names)
     expect(all(dns, 'web-v2.shop.prod')).toBe('NXDOMAIN')
     dns.responder.client.setV4(0x0a09_0909)

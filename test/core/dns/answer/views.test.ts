@@ -18,7 +18,7 @@ const OUTSIDE = '203.0.113.5'
 function createFixture(audiences = VIEWS, isFilled = true): DnsFixture {
   const fixture = new DnsFixture({
     table: { reverseZones: [parseName('10.in-addr.arpa.')], views: audiences },
-    responder: { audiences, ecsTrusted: ['192.0.2.1'] },
+    responder: { visibility: { views: audiences }, ecsTrusted: ['192.0.2.1'] },
     namespaceAliases: new Map([['p', 'prod']]),
   })
   fixture.put(ref('orders'), [at('10.0.0.1')])
@@ -96,7 +96,7 @@ test('the public namespace can be hidden, while ancestors of visible names remai
   const [networks = []] = VIEWS.map((view) => view.networks)
   const fixture = new DnsFixture({
     table: { views: [{ namespaces: ['public'] }] },
-    responder: { audiences: [{ networks }] },
+    responder: { visibility: { views: [{ networks }] } },
   })
   fixture.put(ref('orders'), [at('10.0.0.1')])
   // This name is both service `web` in group `prod` and an ancestor of `pay`.

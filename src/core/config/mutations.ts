@@ -1,6 +1,6 @@
 import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName } from '../registry/ids.ts'
-import type { ImportMode } from '../registry/import-marks.ts'
+import type { ImportMode } from '../registry/import-mode.ts'
 import type { VersionId } from './ids.ts'
 import {
   channelToRemove,

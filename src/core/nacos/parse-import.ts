@@ -1,4 +1,4 @@
-import type { ImportMode } from '../registry/import-marks.ts'
+import type { ImportMode } from '../registry/import-mode.ts'
 import { booleanParam, type RequestParams } from './params.ts'
 
 /**

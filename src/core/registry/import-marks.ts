@@ -11,13 +11,11 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { sha256 } from '../../kernel/hash.ts'
 import type { ClusterName } from './ids.ts'
+import type { ImportMode } from './import-mode.ts'
 import type { AnyInstance, Metadata } from './instance.ts'
 import type { NamespaceUpdate } from './namespaces.ts'
 import { OWNER_KEY } from './owners.ts'
 import { DEFAULT_SETTINGS, type ServiceSettings } from './state.ts'
-
-/** How a write of an import treats an edit. `overwrite` stands for `--force`. */
-export type ImportMode = 'keep_edits' | 'overwrite'
 
 const DIGEST_BYTES = 8
 /** The key of a service's own settings in `importDigests`. No cluster has an empty name. */

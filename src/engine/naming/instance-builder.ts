@@ -8,12 +8,8 @@ import {
   hasSameStatus,
   type OwnInstance,
 } from '../../core/registry/instance.ts'
-import {
-  checkImport,
-  digestInstance,
-  isEditedInstance,
-  type ImportMode,
-} from '../../core/registry/import-marks.ts'
+import { checkImport, digestInstance, isEditedInstance } from '../../core/registry/import-marks.ts'
+import type { ImportMode } from '../../core/registry/import-mode.ts'
 import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'

@@ -14,7 +14,8 @@ import {
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
-import { withImportedSettings, type ImportMode } from '../../core/registry/import-marks.ts'
+import { withImportedSettings } from '../../core/registry/import-marks.ts'
+import type { ImportMode } from '../../core/registry/import-mode.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'

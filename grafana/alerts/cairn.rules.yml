@@ -979,6 +979,16 @@ groups:
           summary: >-
             The etcd on {{ $labels.instance }} rejects members that gain an IPv6 address.
           runbook_url: docs/operations/alerts.md#cairnetcdyamloutdated
+      - alert: CairnHostStillDrained
+        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="host_still_drained"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} has been running on the drained host {{ $labels.subject }} for a day.
+          runbook_url: docs/operations/alerts.md#cairnhoststilldrained
       - alert: CairnMonitorRejected
         expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
         for: 2m

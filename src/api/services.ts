@@ -131,7 +131,7 @@ export interface InstanceJson {
   readonly isHostDrained?: true | undefined
   /** Present if no member can run the check, so that the instance keeps its last health. */
   readonly isUnchecked?: true | undefined
-  /** Present if the declared check does not run on the instance, as without `health.check`. */
+  /** Present if the declared check does not run on the instance, as with `health.check=false`. */
   readonly isCheckSkipped?: true | undefined
   /** Present if `cairn apply` has added the instance with weight 0, and has not switched to it. */
   readonly isStaged?: true | undefined
@@ -312,11 +312,21 @@ export interface RegisterResponse extends InstanceIdentityJson, GuardJson {
   /** Present if the request has sent a check. */
   readonly checkUpdate?: CheckUpdateResponse | undefined
 }
+/** A service whose instance is not ready for traffic. */
+export interface AwaitedJson {
+  readonly namespace: string
+  readonly group: string
+  readonly name: string
+  /** A phrase for people, such as `it is not registered`. */
+  readonly reason: string
+}
 export interface DrainResponse extends InstanceIdentityJson, GuardJson {
   readonly drain: string
   /** After `ifReplaced=true`, why nothing was drained. `expected` means that waiting may help. */
   readonly replacement?: 'expected' | 'none' | undefined
-  /** After `nacos=true`: whether the drain covers Nacos clients. False for an import. */
+  /** After `ifReady=true`: the service, if the instance is not ready. Otherwise empty. */
+  readonly awaited?: readonly AwaitedJson[] | undefined
+  /** True if the request has covered Nacos clients. */
   readonly nacos?: boolean | undefined
   readonly changed?: boolean
   readonly by?: string | undefined
@@ -413,7 +423,7 @@ export interface ServiceChecksResponse extends CheckSettingJson {
     readonly downBy?: 'operator' | 'checks' | undefined
     /** Present if no member can run the check, so that the instance keeps its last health. */
     readonly isUnchecked?: true | undefined
-    /** Present if the declared check does not run on the instance, as without `health.check`. */
+    /** Present if the declared check does not run on the instance, as with `health.check=false`. */
     readonly isCheckSkipped?: true | undefined
     /** True until the instance's first check passes. */
     readonly pending?: true | undefined

@@ -1,3 +1,6 @@
+import { HostRuleWatch } from './drains/host-rule-watch.ts'
+import { ReturnChecks } from './drains/return-checks.ts'
+import { TwinOverrides } from './naming/twin-overrides.ts'
 import { DEFAULT_POLICY } from '../core/routing/answer-policy.ts'
 import { createAuth, type AuthComponents, type AuthSettings } from './auth/auth-components.ts'
 import { joinCluster, type Cluster } from './distro/cluster-components.ts'
@@ -27,6 +30,7 @@ import { restoreInstances } from './distro/restore-ephemeral.ts'
 import { watchConfigNames, watchServiceNames } from './push/fuzzy-watch-sources.ts'
 import type { FuzzyWatches } from './push/fuzzy-watches.ts'
 import { FeatureGate } from './cluster/feature-gate.ts'
+import { NO_UPGRADE, type UpgradeState } from './upgrade-state.ts'
 import { DenialAudit } from './auth/denial-audit.ts'
 import { Namespaces } from './namespaces/namespaces.ts'
 import { NamespaceAliases, type DnsAliases } from './namespaces/namespace-aliases.ts'
@@ -95,6 +99,7 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly releases: Releases
   readonly overrides: InstanceOverrides
   readonly hostDrains: HostDrains
+  readonly returnChecks: ReturnChecks
   readonly catalog: Catalog
   readonly contents: ContentValidator
   readonly namespaces: Namespaces
@@ -127,6 +132,7 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly cluster: Cluster | undefined
   /** Rejects writes that older members would ignore. Undefined for a standalone server. */
   readonly featureGate: FeatureGate | undefined
+  readonly upgrade: UpgradeState
   /**
    * Resolves once persisted state is loaded and the engine can serve clients. To serve them
    * earlier, call `registry.load.begin` first and wait for `registry.load.whenLarge`.
@@ -156,6 +162,7 @@ export function createEngine(
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })
   if (featureGate !== undefined) durable.addConsumer(featureGate)
+  const upgrade = featureGate ?? NO_UPGRADE
 
   // Health. Here and below, the callbacks refer to components that are created further down.
   const switches = new SwitchStore(durable, audit, telemetry)
@@ -178,6 +185,7 @@ export function createEngine(
       health,
       load: health.hearings.load,
       switches,
+      upgrade,
       isOwnedByPeer,
       isUnverified: (ref, imported): boolean => bridges.isUnverified(ref, imported),
       outcomeOnPeers: (ref, key) => roles.outcomeOnPeers(ref, key),
@@ -288,6 +296,9 @@ export function createEngine(
   const ruleDeps = { registry, durable, clock, expiryClock, naming }
   const addressRules = new AddressRules({ ...ruleDeps, builder, collisions, ruleExpiry })
   const overrides = new InstanceOverrides({ ...ruleDeps, drains, addressRules })
+  const twinOverrides = new TwinOverrides({ ...ruleDeps, builder })
+  const isReady = (): boolean => distro?.isReady !== false
+  const hostRuleWatch = new HostRuleWatch({ registry, hostRules, clock, isReady })
   const lateHostRules =
     cluster && new LateHostRules({ ...ruleDeps, hostRules, drains, builder, cluster: distro })
   const roles: RoleDriver = new RoleDriver(
@@ -313,6 +324,7 @@ export function createEngine(
   // Client-facing components
   const copies = new ConfigImportExport(configs, namespaces, audit)
   const subscriptions = new ServiceSubscriptions(registry, clock, deliveries)
+  upgrade.onChange(() => subscriptions.pushRouted())
   const catalog = new Catalog({ registry, connections, subscriptions, clock })
   const auth = createAuth(
     ports,
@@ -338,6 +350,7 @@ export function createEngine(
       stalls,
       naming,
       hostRules,
+      hostRuleWatch,
       connections,
       subscriptions,
       health,
@@ -387,8 +400,10 @@ export function createEngine(
       featureGate,
       drains,
       overrides,
+      twinOverrides,
       ruleExpiry,
       lateHostRules,
+      hostRuleWatch,
       probes,
       roles,
       pendingRecords,
@@ -405,7 +420,9 @@ export function createEngine(
 
   const definitions = new Definitions({ registry, durable, audit, builder, collisions, primaries })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
-  const hostDrains = new HostDrains({ ...ruleDeps, hostRules, addressRules, cluster: distro })
+  const returnChecks = new ReturnChecks({ registry, trials })
+  const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }
+  const hostDrains = new HostDrains(hostDrainDeps)
   const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials, gaps: probes.gaps }
   const releases = new Releases(changeDeps, settings.releasesMax ?? 100)
   return {
@@ -424,6 +441,7 @@ export function createEngine(
     bridgeSubscribers: new BridgeSubscribers({ bridges, queries: cluster?.queries }),
     overrides,
     hostDrains,
+    returnChecks,
     metadataEdits,
     releases,
     guardedChanges: new GuardedChanges({
@@ -431,6 +449,7 @@ export function createEngine(
       releases,
       definitions,
       hostDrains,
+      returnChecks,
       namespaces,
     }),
     catalog,
@@ -461,6 +480,7 @@ export function createEngine(
     counts,
     cluster,
     featureGate,
+    upgrade,
     start,
     [Symbol.dispose]: stop,
   }

@@ -16,8 +16,8 @@ export function quoteWord(word: string): string {
   return `'${quoted}'`
 }
 
-/** Flags by name. `true` is a switch, and an empty or undefined value omits the flag. */
-type SuggestedFlags = Readonly<Record<string, string | true | undefined>>
+/** Flags by name. A boolean is a switch, and an empty or undefined value omits the flag. */
+type SuggestedFlags = Readonly<Record<string, string | boolean | undefined>>
 
 /**
  * Formats `cairn COMMAND` so that the shell and Cairn's parser read back exactly these arguments
@@ -29,7 +29,7 @@ export function formatCommand(
   flags: SuggestedFlags = {},
 ): string {
   const options = Object.entries(flags).flatMap(([name, value = '']) => {
-    if (value === true) return `--${name}`
+    if (typeof value === 'boolean') return value ? `--${name}` : `--${name}=false`
     return value === '' ? [] : `--${name}${value.startsWith('-') ? '=' : ' '}${quoteWord(value)}`
   })
   const words = args.map(quoteWord)

@@ -207,7 +207,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/naming/': {
     imports: [...engine('auth', 'namespaces', 'push', 'health').imports, DRAINS, HOST_RULES],
   },
-  'src/engine/drains/': engine('auth', 'naming'),
+  'src/engine/drains/': engine('auth', 'health', 'naming'),
   'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
   'src/engine/roles/': engine('auth', 'health', 'cluster'),
@@ -317,6 +317,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/registry/checkers/check-options.ts',
       'src/core/registry/checkers/check-types.ts',
       'src/core/registry/policy-keys.ts',
+      'src/core/registry/instance.ts',
       'src/core/registry/routing.ts',
     ],
     types: [API, 'src/core/auth/denial-reason.ts', 'src/core/problems/problem-codes.ts'],

@@ -229,6 +229,11 @@ export const BREAKS: readonly Break[] = [
     inputs: ['docs/dns/routing.md, step 10'],
   },
   {
+    upgradeStep: 'If a script runs `cairn instance add` for an address that accepts no TCP',
+    // The command now returns after the first check, so the name already answers.
+    inputs: ['README.md, step 1'],
+  },
+  {
     upgradeStep: 'If a service file names a namespace that does not exist',
     inputs: ['docs/reference/service-files.md, step 1'],
   },

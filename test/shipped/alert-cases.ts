@@ -514,6 +514,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: PAY, also: [PROD], minute: 6 },
   ),
   simple(
+    'CairnHostStillDrained',
+    [`cairn_service_problems{${PAY},problem="host_still_drained",subject="x"}`, 1, '_ _ 1x5'],
+    'pay in Production has been running on the drained host x for a day.',
+    { labels: `${PAY},subject="x"`, also: [PROD], minute: 6 },
+  ),
+  simple(
     'CairnCheckOverruled',
     [`cairn_service_problems{${PAY},problem="check_overruled",subject="x"}`, 1, '_ _ 1x5'],
     'The health check of pay in Production passes only on some members.',

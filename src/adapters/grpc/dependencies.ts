@@ -59,6 +59,7 @@ type UseCase =
   | 'dnsBarrier'
   | 'listClock'
   | 'failOpen'
+  | 'upgrade'
   | 'configs'
   | 'connections'
   | 'subscriptions'

@@ -155,6 +155,8 @@ type UseCase =
   | 'naming'
   | 'listClock'
   | 'failOpen'
+  | 'upgrade'
+  | 'returnChecks'
   | 'metadataEdits'
   | 'guardedChanges'
   | 'overrides'

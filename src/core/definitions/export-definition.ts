@@ -6,10 +6,16 @@ import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
-import { DRAIN_KEY, type Instance, type Metadata } from '../registry/instance.ts'
+import {
+  DRAIN_KEY,
+  type Instance,
+  type Metadata,
+  isStandby,
+  STANDBY_KEY,
+} from '../registry/instance.ts'
 import { OWNER_KEY, STAGED_KEY } from '../registry/owners.ts'
 import { STORED_POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
-import { isStandby, NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
+import { NAME_PREFIX } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { omitKeys } from './definition.ts'
 import { parseAddress, TO_TEXT } from './parse-definition.ts'

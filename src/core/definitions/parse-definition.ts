@@ -1,5 +1,4 @@
-import { splitAddress } from '../../kernel/address.ts'
-import { formatAddress } from '../../kernel/address.ts'
+import { splitAddress, formatAddress } from '../../kernel/address.ts'
 import { closestName } from '../../kernel/edit-distance.ts'
 import { CairnError, invalid } from '../../kernel/errors.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
@@ -16,11 +15,11 @@ import {
   parseWeight,
   type ClusterName,
 } from '../registry/ids.ts'
-import { DRAIN_KEY } from '../registry/instance.ts'
+import { DRAIN_KEY, STANDBY_KEY } from '../registry/instance.ts'
 import { parseLeaseTimes } from '../registry/lease-times.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
 import { POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
-import { NAME_PREFIX, STANDBY_KEY } from '../registry/routing.ts'
+import { NAME_PREFIX } from '../registry/routing.ts'
 import {
   DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,

@@ -48,6 +48,11 @@ export function withoutFailures(state: CheckState): CheckState {
   return { ...state, streak: { ...state.streak, failed: 0 } }
 }
 
+/** Forgets the latest successes, which an earlier run of the instance's program may have had. */
+export function withoutSuccesses(state: CheckState): CheckState {
+  return { ...state, streak: { ...state.streak, passed: 0 } }
+}
+
 export function judgeCheck(
   before: CheckState,
   result: ProbeResult,

@@ -1,12 +1,7 @@
 import { isTimeoutFailure } from '../registry/check-failures.ts'
 import { checkTypeOf, type CheckerType } from '../registry/checkers/check-types.ts'
 import { isSameChecker, passwordOf, type Checker } from '../registry/checkers/checker.ts'
-import {
-  checkerOf,
-  checkPortOf,
-  needsActiveChecks,
-  DEFAULT_CLUSTER_SETTINGS,
-} from '../registry/clusters.ts'
+import { checkerOf, checkPortOf, needsActiveChecks } from '../registry/clusters.ts'
 import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { usesRoles } from '../registry/routing.ts'
@@ -136,9 +131,8 @@ export function healthCheckOf(
   settings: ServiceSettings,
   isUnverified = false,
 ): HealthCheck | undefined {
-  const cluster = settings.clusters.get(instance.cluster) ?? DEFAULT_CLUSTER_SETTINGS
   const isImported = instance.copiedFrom !== undefined
-  const needsCheck = isImported ? isUnverified : needsActiveChecks(instance, cluster)
+  const needsCheck = isImported ? isUnverified : needsActiveChecks(instance, settings)
   if (!needsCheck) return undefined
   const effective = checkerOf(settings, instance.cluster)
   const checker = isImported ? withoutPassword(effective.checker) : effective.checker

@@ -75,7 +75,10 @@ function checkEdits(field: string, before?: Checker, after?: Checker): readonly 
   }
   const from = new Map<string, unknown>(Object.entries(before))
   const to = new Map<string, unknown>(Object.entries(after))
-  return [...new Set([...from.keys(), ...to.keys()])].flatMap((option) => {
+  const options = new Set([...from.keys(), ...to.keys()])
+  // Nobody sets this field. It follows from the change of an option.
+  options.delete('defaultsToAll')
+  return [...options].flatMap((option) => {
     const a = from.get(option)
     const b = to.get(option)
     const name = `${field}.${option}`

@@ -1,15 +1,13 @@
-import type { Instance, Metadata } from '../registry/instance.ts'
+import { type Instance, type Metadata, isStandby, STANDBY_KEY } from '../registry/instance.ts'
 import {
   DEFAULT_ROUTE,
   DEFAULT_ROUTING,
   FAIL_OPEN_KEY,
   formatSelector,
-  isStandby,
   NAME_PREFIX,
   ROUTE_KEY,
   routingOf,
   SPLIT_KEY,
-  STANDBY_KEY,
   type Route,
 } from '../registry/routing.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'

@@ -10,7 +10,14 @@ import {
 import { groupedName, type RegistryService } from '../registry/state.ts'
 import { withoutDuplicates } from '../routing/duplicates.ts'
 import { listedInstances } from '../routing/listed-instances.ts'
-import { hasNacosRouting, hasSplit, listRouted, type ClientList } from '../routing/routed-list.ts'
+import {
+  followsRouting,
+  hasSplit,
+  isDrainedFromClients,
+  isOfferedToClients,
+  listRouted,
+  type ClientList,
+} from '../routing/routed-list.ts'
 import { hostJson } from './encode-instance.ts'
 import { memoizeHosts } from './list-cache.ts'
 import type { InstanceListQuery } from './parse-service.ts'
@@ -26,35 +33,41 @@ type ListApi = 'v1' | 'v2' | 'grpc'
  */
 const COMPUTED_MARK = '@@'
 
-/** Returns true if a list has computed weights that the client would copy into its heartbeats. */
-function needsMarks(service: RegistryService, query: InstanceListQuery): boolean {
-  return query.rebuildsHeartbeats === true && hasNacosRouting(service.settings) && hasSplit(service)
+/** A bridge copies instances, so its list is never routed. */
+function isRouted(service: RegistryService, query: InstanceListQuery): boolean {
+  return query.isForBridge !== true && followsRouting(service, query.hasOlderMember === true)
 }
 
-/** Returns a letter for cache keys, which differs for HTTP callers whose lists may differ. */
+/** Returns true if a list has computed weights that the client would copy into its heartbeats. */
+function needsMarks(service: RegistryService, query: InstanceListQuery): boolean {
+  return query.rebuildsHeartbeats === true && hasSplit(service) && isRouted(service, query)
+}
+
+/** Returns a part of cache keys, which differs for callers whose lists of a service may differ. */
 export function listVariantOf(service: RegistryService, query: InstanceListQuery): string {
+  if (query.isForBridge === true) return 'b'
   if (needsMarks(service, query)) return 'm'
-  return query.isForScript === true && hasNacosRouting(service.settings) ? 's' : 'c'
+  if (isRouted(service, query)) return query.isForScript === true ? 'S' : 'C'
+  return query.isForScript === true ? 's' : 'c'
 }
 
 /**
  * Encodes the instances that a client gets. If the protect threshold is reached, they are
- * reported as healthy. A bridge copies instances, so its list is never routed.
+ * reported as healthy.
  */
 export function encodeClientHosts(
   service: RegistryService,
   query: InstanceListQuery,
   api: ListApi,
 ): { readonly hosts: readonly string[]; readonly isProtectedNow: boolean } {
-  const isRouted = query.isForBridge !== true && hasNacosRouting(service.settings)
-  const { instances, isProtectedNow } = isRouted
+  const { instances, isProtectedNow } = isRouted(service, query)
     ? selectRouted(service, query)
     : selectRegistered(service, query, api)
   const listed = query.healthyOnly
     ? instances.filter((each) => isReportedHealthy(each, isProtectedNow))
     : instances
   const grouped = groupedName(service.ref)
-  const isMarked = isRouted && needsMarks(service, query)
+  const isMarked = needsMarks(service, query)
   const encodePlain = memoizeHosts(service, (each) => hostJson(each, grouped, each.healthy))
   const hosts = listed.map((each) => {
     const isHealthy = isReportedHealthy(each, isProtectedNow)
@@ -69,16 +82,23 @@ export function encodeClientHosts(
  * Selects instances as Nacos does. Nacos 1.x counts disabled instances towards the ratio and
  * protects every service, while later versions protect only a service that was created or updated
  * explicitly. The default threshold of 0 never applies to healthy-only queries, as of gateways.
+ *
+ * Nacos has no drains. If they leave no instance, a client library gets the drained ones as
+ * disabled, for the reason that `selectRouted` gives.
  */
 function selectRegistered(
   service: RegistryService,
-  { clusters, healthyOnly, isForBridge }: InstanceListQuery,
+  { clusters, healthyOnly, isForBridge, isForScript }: InstanceListQuery,
   api: ListApi,
 ): ClientList {
   const entries = listedInstances(service, isForBridge)
   const offered = isForBridge === true ? entries : withoutDuplicates(entries)
   const all = preferredInstances(inClusters(offered, clusters))
-  const enabled = all.filter((instance) => instance.enabled)
+  const enabled = all.filter(isOfferedToClients)
+  if (enabled.length === 0 && isForBridge !== true && isForScript !== true) {
+    const drained = all.filter(isDrainedFromClients)
+    if (drained.length > 0) return { instances: drained.map(asDisabled), isProtectedNow: false }
+  }
   const counted = api === 'v1' ? all : enabled
   const healthy = counted.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
   const { protectThreshold } = service.settings
@@ -115,15 +135,15 @@ function selectRouted(
   if (instances.length > 0)
     return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
   const all = inClusters(withoutDuplicates(listedInstances(service)), clusters)
-  const enabled = all.filter((instance) => instance.enabled)
-  const excluded = enabled.length > 0 || isForScript ? enabled : all.map(withoutDrainMarks)
-  return {
-    instances: Array.from(excluded, (instance) => ({ ...instance, healthy: false })),
-    isProtectedNow: false,
-  }
+  const enabled = all.filter(isOfferedToClients)
+  const excluded =
+    enabled.length > 0 || isForScript
+      ? Array.from(enabled, (instance) => ({ ...instance, healthy: false }))
+      : all.map(asDisabled)
+  return { instances: excluded, isProtectedNow: false }
 }
 
-/** A provider that subscribes to itself would copy the marks into its registration. */
-function withoutDrainMarks(instance: ListedInstance): ListedInstance {
-  return { ...instance, metadata: withoutMarks(instance.metadata) }
+/** Omits a drain's marks, which a provider that subscribes to itself would copy and register. */
+function asDisabled(instance: ListedInstance): ListedInstance {
+  return { ...instance, enabled: false, healthy: false, metadata: withoutMarks(instance.metadata) }
 }

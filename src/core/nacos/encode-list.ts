@@ -65,8 +65,7 @@ function cachedList(
   query: InstanceListQuery,
   isV1: boolean,
 ): EncodedList {
-  const reader = query.isForBridge ? 'b' : listVariantOf(service, query)
-  const flags = `${query.healthyOnly ? 'h' : 'a'}${reader}`
+  const flags = `${query.healthyOnly ? 'h' : 'a'}${listVariantOf(service, query)}`
   return memoizeList(service, `${isV1 ? 1 : 2}${flags}${query.clustersText}`, () => {
     const { hosts, isProtectedNow } = encodeClientHosts(service, query, isV1 ? 'v1' : 'v2')
     return encode(hosts, metadataJson(service.settings.metadata), query, isProtectedNow)

@@ -185,7 +185,9 @@ type CheckParam =
   | 'owner'
   | 'nacos'
   | 'keep'
+  | 'keepScope'
   | 'allowEmpty'
+  | 'ifReady'
 
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
@@ -285,7 +287,9 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   pendingIfChecked: SHORT,
   nacos: SHORT,
   keep: SHORT,
+  keepScope: SHORT,
   allowEmpty: SHORT,
+  ifReady: SHORT,
   owner: 128,
   ownUnit: SHORT,
   values: 262_144,

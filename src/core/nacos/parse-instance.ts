@@ -1,3 +1,4 @@
+import { readWrittenBack } from '../routing/split-weights.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import {
   parseClusterName,
@@ -61,13 +62,15 @@ export function readInstance(
   { kind, ip, port, cluster }: Identity,
   limits: MetadataLimits,
 ): ParsedInstance {
-  const metadata = source.pairs('metadata', limits)
+  const sent = source.pairs('metadata', limits)
+  const weight = source.decimal('weight', 1)
+  const { metadata, ownWeight } = readWrittenBack(sent, weight)
   return {
     kind,
     ip,
     port,
     cluster,
-    weight: readWeight(source.decimal('weight', 1)),
+    weight: readWeight(ownWeight ?? weight),
     enabled: source.flag('enabled', true),
     healthy: source.flag('healthy', true),
     metadata,
@@ -133,13 +136,15 @@ function addressOf(
 }
 
 export function parsePatch(params: RequestParams, limits: MetadataLimits): InstancePatch {
-  const weight = optionalParam(params, 'weight')
+  const weightText = optionalParam(params, 'weight')
   const enabled = paramOrAlias(params, 'enabled', 'enable')
   const healthy = optionalParam(params, 'healthy')
   const text = optionalParam(params, 'metadata')
-  const metadata = text === '' ? undefined : parseMetadata(text, limits)
+  const sent = text === '' ? undefined : parseMetadata(text, limits)
+  const weight = weightText === '' ? undefined : readWeight(parseDecimal(weightText))
+  const { metadata, ownWeight } = sent === undefined ? {} : readWrittenBack(sent, weight)
   return {
-    ...(weight === '' ? {} : { weight: readWeight(parseDecimal(weight)) }),
+    ...(weight === undefined || ownWeight !== undefined ? {} : { weight }),
     ...(enabled === '' ? {} : { enabled: parseFlag(enabled, true) }),
     ...(healthy === '' ? {} : { healthy: parseFlag(healthy, true) }),
     ...(metadata === undefined ? {} : { metadata, times: parseLeaseTimes(metadata) }),

@@ -113,6 +113,8 @@ export interface InstanceListQuery {
   readonly rebuildsHeartbeats?: boolean
   /** The server's `dns.fail_open`, which a routed list follows. Defaults to true. */
   readonly failOpen?: boolean
+  /** True while a member of the cluster runs the previous release. See `followsRouting`. */
+  readonly hasOlderMember?: boolean
 }
 
 const ALL_CLUSTERS: ReadonlySet<ClusterName> = new Set()
@@ -121,11 +123,10 @@ const ALL_CLUSTERS: ReadonlySet<ClusterName> = new Set()
 export function parseListQuery(
   params: RequestParams,
   clustersParam: 'clusters' | 'clusterName' = 'clusters',
-  defaultClusters: string = '',
 ): InstanceListQuery {
   const ref = parseServiceRef(params)
   const healthyOnly = parseFlag(optionalParam(params, 'healthyOnly'), false)
-  return listQueryOf(ref, optionalParam(params, clustersParam) || defaultClusters, healthyOnly)
+  return listQueryOf(ref, optionalParam(params, clustersParam), healthyOnly)
 }
 
 export function listQueryOf(

@@ -74,8 +74,15 @@ export interface MissedInstances {
   readonly cause: string
 }
 
+/** The services with an instance that has registered on a drained host at least a day ago. */
+export interface DrainedNewcomers {
+  readonly host: string
+  readonly services: readonly ServiceRef[]
+}
+
 export interface ServiceFacts {
   readonly failedHosts: readonly FailedHost[]
+  readonly drainedNewcomers: readonly DrainedNewcomers[]
   /** The instances that no member can check. */
   readonly unchecked: readonly MissedInstances[]
   /** The instances that pass only on other members, those that most members miss first. */

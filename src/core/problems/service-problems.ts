@@ -1,4 +1,4 @@
-import type { FailedHost, ServiceFacts } from './facts.ts'
+import type { DrainedNewcomers, FailedHost, ServiceFacts } from './facts.ts'
 import { createProblem, type Problem } from './problems.ts'
 
 /** The number of services that one problem lists. */
@@ -7,6 +7,7 @@ export const LISTED_SERVICES_MAX = 100
 export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
   return [
     ...facts.failedHosts.flatMap(describeFailedHost),
+    ...facts.drainedNewcomers.flatMap(describeNewcomers),
     ...facts.unchecked.map(({ ref, addresses: subjects, cause: detail }) =>
       createProblem('instances_unchecked', { ref, services: [ref], subjects, detail }),
     ),
@@ -40,6 +41,13 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
 
 function replicaFacts({ ref, address, obstacle, cause }: ServiceFacts['staleReplicas'][number]) {
   return { ref, services: [ref], subjects: [address], detail: obstacle, cause }
+}
+
+function describeNewcomers({ host, services }: DrainedNewcomers): readonly Problem[] {
+  const listed = services.slice(0, LISTED_SERVICES_MAX)
+  return services
+    .slice(0, 1)
+    .map((ref) => createProblem('host_still_drained', { ref, services: listed, subjects: [host] }))
 }
 
 function describeFailedHost({ host, down, degraded }: FailedHost): readonly Problem[] {

@@ -1,5 +1,5 @@
 import { checkTypeOf } from './checkers/check-types.ts'
-import { lengthOfChecker, type Checker } from './checkers/checker.ts'
+import { coversAll, lengthOfChecker, type Checker } from './checkers/checker.ts'
 import type { ClusterName, Port } from './ids.ts'
 import { metadataCharCount } from './instances.ts'
 import type { Instance, Metadata } from './instance.ts'
@@ -25,19 +25,33 @@ export type Clusters = ReadonlyMap<ClusterName, ServiceClusterSettings>
 export const NO_CLUSTERS: Clusters = new Map()
 
 /**
- * Metadata key, on an instance or its cluster, that enables active health checks for ephemeral
- * instances.
+ * Metadata key, on an ephemeral instance or its cluster, that asks for active health checks, or
+ * with `false` exempts from a check that runs on all instances.
  */
 export const CHECK_KEY = 'health.check'
 /** Metadata key with which a client registers a new instance as pending. */
 export const PENDING_KEY = 'health.pending'
 
+/** Returns true if an instance is persistent, or its metadata or its cluster's asks for checks. */
+export function asksForChecks(instance: Instance, settings: CheckSettings): boolean {
+  return instance.kind === 'persistent' || hasCheckKey(instance, settings, 'true')
+}
+
 /**
- * Returns true if an instance gets active health checks: always if persistent, otherwise if enabled
- * in metadata.
+ * Returns true if the check of an instance's cluster runs on the instance, unless it is imported.
  */
-export function needsActiveChecks(instance: Instance, cluster: ServiceClusterSettings): boolean {
-  return instance.kind === 'persistent' || isSet(instance.metadata) || isSet(cluster.metadata)
+export function needsActiveChecks(instance: Instance, settings: CheckSettings): boolean {
+  if (asksForChecks(instance, settings)) return true
+  if (settings.check === undefined && settings.clusters.size === 0) return false
+  const { checker } = checkerOf(settings, instance.cluster)
+  return coversAll(checker) && !hasCheckKey(instance, settings, 'false')
+}
+
+function hasCheckKey(instance: Instance, settings: CheckSettings, value: string): boolean {
+  const cluster = settings.clusters.get(instance.cluster) ?? DEFAULT_CLUSTER_SETTINGS
+  return (
+    hasValue(instance.metadata, CHECK_KEY, value) || hasValue(cluster.metadata, CHECK_KEY, value)
+  )
 }
 
 /** Returns true if a new instance must pass a health check before it receives traffic. */
@@ -45,11 +59,11 @@ export function startsPending({
   pending,
   metadata,
 }: Pick<Instance, 'pending' | 'metadata'>): boolean {
-  return pending === true || isSet(metadata, PENDING_KEY)
+  return pending === true || hasValue(metadata, PENDING_KEY, 'true')
 }
 
-function isSet(metadata: Metadata, key: string = CHECK_KEY): boolean {
-  return metadata.size > 0 && metadata.get(key)?.toLowerCase() === 'true'
+function hasValue(metadata: Metadata, key: string, value: string): boolean {
+  return metadata.size > 0 && metadata.get(key)?.toLowerCase() === value
 }
 
 /** The health checks that are set on a service and on its clusters. */

@@ -13,6 +13,9 @@ import { readInstanceKey } from './storage-format.ts'
 
 export const HOST_RULE_PREFIX = 'host-drain/'
 
+/** The year 9999, as the `until` of a rule without an end. Older releases need a date there. */
+export const NO_END: Millis = millis(253_370_764_800_000)
+
 /** A set of services. As in a permission, each part is a literal or a glob with `*`. */
 export interface ServiceScope {
   readonly namespace: string
@@ -29,6 +32,11 @@ export interface HostRule {
   readonly by: string
   readonly at: Millis
   readonly until: Millis
+  /**
+   * Set if the rule lasts until an operator ends it. `until` is then `NO_END`, except while the
+   * address has no instance. A rule that 0.11.0 or older has stored ends at `until` in any case.
+   */
+  readonly isLasting?: true | undefined
   /** The services that the account could write when it stored the rule. */
   readonly scopes: readonly ServiceScope[]
   /**

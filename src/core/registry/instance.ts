@@ -28,6 +28,13 @@ export interface LeaseTimes {
   readonly removeMs: Millis
 }
 
+/** The instance metadata key that marks a standby. */
+export const STANDBY_KEY = 'dns.standby'
+
+export function isStandby({ metadata }: Pick<Instance, 'metadata'>): boolean {
+  return metadata.size > 0 && metadata.get(STANDBY_KEY) === 'true'
+}
+
 /** Metadata key with which a client drains its own instance from DNS answers. */
 export const DRAIN_KEY = 'dns.drain'
 
@@ -107,6 +114,11 @@ export interface Override {
    * itself.
    */
   readonly said: OverridableFields
+  /**
+   * The values that a persistent instance gets back when an application registers its address
+   * again. Present if an update of that application's own entry has taken both out of traffic.
+   */
+  readonly twinUndo?: Omit<OverridableFields, 'metadata'> | undefined
 }
 
 /** The author, scope and duration of a new override. */
@@ -230,6 +242,8 @@ export interface InstancePatch extends Partial<Registration> {
   readonly terms?: Pick<OverrideTerms, 'scope' | 'until' | 'fields'>
   /** True if the values come from a remote registry, so that they create no override. */
   readonly isCopied?: true
+  /** True if a persistent instance gets the update only because its ephemeral twin does. */
+  readonly isForTwin?: true | undefined
 }
 
 /** How an instance stays registered: by heartbeats, by its connection, or permanently. */

@@ -1,6 +1,6 @@
+import { isStandby, type Instance } from './instance.ts'
 import { partitionPoint } from '../../kernel/binary-search.ts'
 import type { ClusterName, InstanceKey } from './ids.ts'
-import type { Instance } from './instance.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 
 /**
@@ -25,6 +25,7 @@ export class Instances {
   readonly indexBytes: number
   #healthyCount: number | undefined
   #hasImports: boolean | undefined
+  #hasStandby: boolean | undefined
   #clusters: ReadonlySet<ClusterName> | undefined
 
   /** `list` must be sorted by key and must not be modified afterwards. */
@@ -50,6 +51,11 @@ export class Instances {
   get hasImports(): boolean {
     this.#hasImports ??= this.list.some(({ copiedFrom }) => copiedFrom !== undefined)
     return this.#hasImports
+  }
+
+  get hasStandby(): boolean {
+    this.#hasStandby ??= this.list.some(isStandby)
+    return this.#hasStandby
   }
 
   /** The clusters that have at least one instance. */

@@ -37,7 +37,8 @@ export function newFeaturesOf(change: AppliedChange): readonly Feature[] {
 function checkFeatures(checker: Checker): readonly Feature[] {
   const options = optionsOf(checker.type).flatMap((name) => {
     const row = CHECK_OPTIONS[name]
-    const isSet = Reflect.get(checker, row.field) !== undefined
+    // A member that ignores a new switch does what `false` asks for.
+    const isSet = (Reflect.get(checker, row.field) ?? false) !== false
     return isSet ? rowFeatures(row, `the check option ${name}`) : []
   })
   const description = `this ${checker.type.toLowerCase()} check`

@@ -107,7 +107,7 @@ export const POLICY_KEYS: PolicyKeys = {
   ipv6: row('dns.ipv6', BOOLEAN, "add the instances' IPv6 metadata to AAAA answers"),
   route: row('dns.route', ROUTE, 'instances to return, in order of preference'),
   split: row('dns.split', SPLIT, 'fixed percentages of the answers'),
-  nacos_routing: row('dns.nacos_routing', BOOLEAN, 'make Nacos clients follow the routing'),
+  nacos_routing: row('dns.nacos_routing', BOOLEAN, 'whether Nacos clients follow the routing'),
 }
 
 /** The policy keys with their names, by metadata key. */

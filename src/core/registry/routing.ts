@@ -1,4 +1,4 @@
-import type { Instance, Metadata } from './instance.ts'
+import type { Metadata } from './instance.ts'
 import { POLICY_KEYS, readPolicy } from './policy-keys.ts'
 import type { ServiceSettings } from './state.ts'
 
@@ -7,8 +7,6 @@ export const SPLIT_KEY: string = POLICY_KEYS.split.key
 export const FAIL_OPEN_KEY: string = POLICY_KEYS.fail_open.key
 /** Prefix of the keys that declare extra names. The rest of the key is the DNS label. */
 export const NAME_PREFIX = 'dns.name.'
-/** The instance metadata key that marks a standby. */
-export const STANDBY_KEY = 'dns.standby'
 
 /** Every change to a service compiles all of its names, so their number and size are limited. */
 export const ROUTING_LIMITS = { names: 16, steps: 4, pairs: 8, parts: 8, bytes: 240 } as const
@@ -95,10 +93,6 @@ export function isRoutingKey(key: string): boolean {
 /** Returns true if a lower-case label may be an extra name. */
 export function isExtraLabel(label: string): boolean {
   return label.length <= 63 && LABEL.test(label) && !RESERVED_LABEL.test(label)
-}
-
-export function isStandby({ metadata }: Pick<Instance, 'metadata'>): boolean {
-  return metadata.size > 0 && metadata.get(STANDBY_KEY) === 'true'
 }
 
 /** The properties of an instance that selectors read, apart from its role. */

@@ -259,7 +259,7 @@ function readRegistration(value: unknown): Registration | undefined {
 
 function readOverride(value: unknown): Override | undefined {
   if (!isObject(value)) return undefined
-  const { scope, by, at, ends, said } = value
+  const { scope, by, at, ends, said, twinUndo } = value
   return {
     ...value,
     scope: scope === 'address' ? 'address' : 'instance',
@@ -267,6 +267,7 @@ function readOverride(value: unknown): Override | undefined {
     at: millis(requireNumber(at)),
     ends: readExpiries(ends),
     said: readOverridableFields(said),
+    ...(twinUndo !== undefined && { twinUndo: readOverridableFields(twinUndo) }),
   }
 }
 

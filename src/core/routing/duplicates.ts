@@ -36,8 +36,13 @@ export function findDuplicates<Entry extends AddressEntry>(
 }
 
 export function withoutDuplicates(instances: readonly Instance[]): readonly Instance[] {
-  const duplicates = new Set(findDuplicates(instances, instanceStatusOf))
+  const duplicates = new Set(findDuplicates(instances, listedStatusOf))
   return duplicates.size === 0 ? instances : instances.filter((each) => !duplicates.has(each))
+}
+
+/** For Nacos' lists, an instance that a drain has disabled is like any disabled one. */
+function listedStatusOf(instance: Instance): number {
+  return instance.enabled ? instanceStatusOf(instance) : INSTANCE_STATUS.DISABLED
 }
 
 function areTwins(a: AddressEntry, b: AddressEntry): boolean {

@@ -1,6 +1,6 @@
-import type { Metadata } from '../registry/instance.ts'
+import { type Metadata, STANDBY_KEY } from '../registry/instance.ts'
 import { BOOLEAN, STORED_POLICY_KEYS, type PolicyKey } from '../registry/policy-keys.ts'
-import { NAME_PREFIX, routingOf, STANDBY_KEY, type MetadataError } from '../registry/routing.ts'
+import { NAME_PREFIX, routingOf, type MetadataError } from '../registry/routing.ts'
 
 type Rule = Pick<PolicyKey, 'parse' | 'expected'>
 

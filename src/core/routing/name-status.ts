@@ -1,6 +1,6 @@
 import { isDubboConsumers } from '../registry/clients.ts'
-import type { Instance } from '../registry/instance.ts'
-import { DEFAULT_ROUTING, isStandby, matchesSelector, type Route } from '../registry/routing.ts'
+import { type Instance, isStandby } from '../registry/instance.ts'
+import { DEFAULT_ROUTING, matchesSelector, type Route } from '../registry/routing.ts'
 import { onSide } from '../registry/select.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { dnsSideOf } from './candidates.ts'

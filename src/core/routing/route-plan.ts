@@ -1,11 +1,10 @@
 import { computedWeight } from '../registry/ids.ts'
-import type { Instance } from '../registry/instance.ts'
+import { type Instance, isStandby } from '../registry/instance.ts'
 import { rolesOf, type InstanceRole } from '../registry/roles.ts'
 import type { RouteSummary } from '../registry/route-summary.ts'
 import {
   DEFAULT_ROUTE,
   formatSelector,
-  isStandby,
   matchesSelector,
   remainingPercent,
   routingOf,

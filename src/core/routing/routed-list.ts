@@ -1,15 +1,21 @@
-import { computedWeight, type InstanceKey } from '../registry/ids.ts'
+/**
+ * Decides which of an operator's decisions the Nacos clients of a service follow, and lists the
+ * instances that routing leaves them.
+ */
+import { drainsOf } from '../registry/drain-marks.ts'
+import type { InstanceKey } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
+import { Instances } from '../registry/instances.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
+import { DEFAULT_ROUTE } from '../registry/routing.ts'
 import type { ListedInstance } from '../registry/select.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
 import { chooseForRoute } from './candidates.ts'
-import { serviceRoutingOf } from './imported-routes.ts'
+import { serviceRoutingOf, withheldStatusOf } from './imported-routes.ts'
+import { INSTANCE_STATUS } from './instance-status.ts'
 import { listedInstance } from './listed-instances.ts'
 import { applySplit } from './route-plan.ts'
-
-/** The largest weight that Nacos accepts. */
-const WEIGHT_MAX = 10_000
+import { withSplitWeights } from './split-weights.ts'
 
 /** The instances that a Nacos client gets. */
 export interface ClientList {
@@ -18,9 +24,33 @@ export interface ClientList {
   readonly isProtectedNow: boolean
 }
 
-/** Returns true if a service's Nacos clients follow its routing. */
-export function hasNacosRouting({ metadata }: Pick<ServiceSettings, 'metadata'>): boolean {
-  return readPolicy(metadata, POLICY_KEYS.nacos_routing) === true
+/** Returns a service's `nacos_routing`, or undefined if it has the default. */
+export function nacosRoutingOf({
+  metadata,
+}: Pick<ServiceSettings, 'metadata'>): boolean | undefined {
+  return readPolicy(metadata, POLICY_KEYS.nacos_routing)
+}
+
+/**
+ * Returns true if a service's Nacos clients get a routed list. By default they do if there is
+ * anything to follow, so that every other service keeps exactly the lists that Nacos would give.
+ *
+ * A member of the previous release does not know that default. It is off as long as the cluster
+ * `hasOlderMember`, or a client's list would depend on the member that it asks.
+ */
+export function followsRouting(service: RegistryService, hasOlderMember: boolean): boolean {
+  return nacosRoutingOf(service.settings) ?? (!hasOlderMember && hasRouting(service))
+}
+
+/**
+ * Returns true if a service has a route, a split or a standby, here or where it is imported from.
+ */
+export function hasRouting(service: RegistryService): boolean {
+  const { instances } = service
+  if (instances.hasStandby || serviceRoutingOf(service).route !== DEFAULT_ROUTE) return true
+  const isExcludedAtSource = (instance: Instance): boolean =>
+    (withheldStatusOf(service, instance) ?? 0) >= INSTANCE_STATUS.NOT_SELECTED
+  return instances.hasImports && instances.list.some(isExcludedAtSource)
 }
 
 /** Returns true if the weights of a service's routed list are computed. */
@@ -28,29 +58,64 @@ export function hasSplit(service: RegistryService): boolean {
   return serviceRoutingOf(service).route.split.length > 0
 }
 
+/** Returns true if an operator has drained an instance from Nacos clients, or drained its host. */
+export function isDrainedFromClients(instance: Instance): boolean {
+  const drains = drainsOf(instance)
+  return (drains?.nacos ?? drains?.host) !== undefined
+}
+
+/**
+ * Returns true unless an instance is disabled, or drained from Nacos clients. Such a drain disables
+ * every instance but an imported one, whose `enabled` belongs to its own registry.
+ */
+export function isOfferedToClients(instance: Instance): boolean {
+  return instance.enabled && (instance.copiedFrom === undefined || !isDrainedFromClients(instance))
+}
+
 /** Returns true if an instance is disabled, or has a drain that the Nacos clients follow. */
 export function isHiddenFromClients(service: RegistryService, key: InstanceKey): boolean {
-  const { enabled, drain } = service.instances.get(key) ?? {}
-  return enabled === false || (drain?.phase === 'drained' && hasNacosRouting(service.settings))
+  const instance = service.instances.get(key)
+  if (instance === undefined) return false
+  if (!isOfferedToClients(instance)) return true
+  return instance.drain?.phase === 'drained' && nacosRoutingOf(service.settings) === true
 }
 
 /**
  * Lists the instances that a service's own DNS name may return, with the shares of a split as
  * weights. `failOpen` is the server's setting.
  */
-export function listRouted(service: RegistryService, failOpen: boolean): ClientList {
+export function listRouted(registered: RegistryService, failOpen: boolean): ClientList {
+  const service = withClientsDrains(registered)
   const { route } = serviceRoutingOf(service)
   const { plan, chosen, isProtected } = chooseForRoute(service, route, failOpen)
-  const weighted = route.split.length === 0 ? chosen : withIntegerWeights(applySplit(chosen, plan))
+  const weighted =
+    route.split.length === 0 ? chosen : withSplitWeights(chosen, applySplit(chosen, plan))
   const instances = weighted.map((instance) => listedInstance(service, instance))
   return { instances, isProtectedNow: isProtected }
 }
 
-/** Scales the weights to integers from 1 to `WEIGHT_MAX`, because the Go SDK truncates weights. */
-function withIntegerWeights(instances: readonly Instance[]): readonly Instance[] {
-  const largest = instances.reduce((max, { weight }) => Math.max(max, weight), 0)
-  return instances.map((instance) => {
-    const weight = Math.max(1, Math.round((instance.weight / largest) * WEIGHT_MAX))
-    return { ...instance, weight: computedWeight(weight) }
+/**
+ * Returns a service with the drains that its Nacos clients follow. A drain that covers only DNS
+ * is among them only under an explicit `nacos_routing = true`.
+ */
+function withClientsDrains(service: RegistryService): RegistryService {
+  const followsDnsDrains = nacosRoutingOf(service.settings) === true
+  const { list } = service.instances
+  if (!list.some(({ enabled, drain }) => enabled && drain !== undefined)) return service
+  const seen = Array.from(list, (instance): Instance => {
+    if (!isOfferedToClients(instance)) return { ...instance, enabled: false }
+    return followsDnsDrains ? instance : { ...instance, drain: undefined }
   })
+  return { ...service, instances: Instances.of(seen) }
+}
+
+/**
+ * Returns true if a weight is the one that a split has computed for an instance. A client that
+ * sends such a weight has taken it from its list, and does not mean to change the instance's own.
+ */
+export function isSplitWeight(service: RegistryService, own: Instance, weight: number): boolean {
+  if (weight === own.weight || !hasSplit(service)) return false
+  if (nacosRoutingOf(service.settings) === false) return false
+  const listed = listRouted(service, true).instances.find(({ key }) => key === own.key)
+  return listed?.weight === weight
 }

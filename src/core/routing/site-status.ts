@@ -4,9 +4,9 @@
  */
 import { canonicalHost } from '../../kernel/address.ts'
 import { isIPv4 } from '../../kernel/ip.ts'
-import { IPV6_KEY, type Instance } from '../registry/instance.ts'
+import { IPV6_KEY, type Instance, isStandby } from '../registry/instance.ts'
 import type { LocalityMode } from '../registry/policy-keys.ts'
-import { isStandby, remainingPercent, type Route } from '../registry/routing.ts'
+import { remainingPercent, type Route } from '../registry/routing.ts'
 import { onSide } from '../registry/select.ts'
 import { chooseCandidates, dnsSideOf, OVERPROVISIONING } from './candidates.ts'
 import { INSTANCE_STATUS, isHealthy } from './instance-status.ts'

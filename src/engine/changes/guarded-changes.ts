@@ -4,6 +4,7 @@
  * `engine/records`. Nacos' API, bridges and expiry write directly, because they have nobody who
  * could accept a risk.
  */
+import type { InstanceTarget, ReturnChecks } from '../drains/return-checks.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import { HOST_MARK } from '../../core/registry/drain-marks.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
@@ -12,7 +13,7 @@ import { emptyService, type RegistryService } from '../../core/registry/state.ts
 import { mayBeRefused, type GuardOptions } from '../../core/risks/exceptions.ts'
 import { findReplacement, type Replacement } from '../../core/risks/replacement.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
-import { disable, undrain } from '../../core/routing/impact.ts'
+import { disable, isInService, undrain } from '../../core/routing/impact.ts'
 import type { Action, AdminAction, DrainHosts, ReadService, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import {
@@ -46,6 +47,7 @@ interface Deps extends DefinitionChangeDeps {
   readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofHost' | 'ofNamespaceAlias'>
   readonly naming: Naming
   readonly hostDrains: HostDrains
+  readonly returnChecks: ReturnChecks
   readonly namespaces: Pick<Namespaces, 'setAlias'>
 }
 
@@ -80,13 +82,22 @@ export class GuardedChanges {
     return toServiceCreation(this.#deps.naming, grant, edit)
   }
 
-  /** Edits a service. If the edit changes a check, that is tried first. */
-  editService<Outcome>(
+  /** Edits a service. A check that it changes, or an instance that it returns, is tried first. */
+  async editService<Outcome>(
     grant: Grant<WriteService>,
     request: ReleaseRequest,
     edit: ServiceEdit<Outcome>,
   ): Promise<Released<Outcome>> {
-    return this.#deps.releases.run(grant, this.#toChange(edit), request)
+    const { releases, returnChecks, naming } = this.#deps
+    const change = this.#toChange(edit)
+    const sync = async (own: Grant<WriteService>): Promise<void> => {
+      await change.sync(own)
+      if (edit.addresses === undefined) return
+      await returnChecks.run(
+        listReturning(forecastEdit(own.action.service, naming.find(own), edit)),
+      )
+    }
+    return releases.run(grant, { ...change, sync }, request)
   }
 
   /** Returns the risks of an edit, and changes nothing. */
@@ -141,12 +152,14 @@ export class GuardedChanges {
   undrainHost(
     grant: Grant<DrainHosts>,
     options: GuardOptions,
-    host: string,
+    { host, ifReady }: { readonly host: string; readonly ifReady: boolean },
   ): Promise<Guarded<HostDrainOutcome>> {
     const { changeRisks, hostDrains } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
     const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, endHostDrain)
-    return this.#run(grant, query, assess, (own) => hostDrains.end(own, host))
+    return this.#run(grant, query, assess, (own) =>
+      ifReady ? hostDrains.endIfReady(own, host) : hostDrains.end(own, host),
+    )
   }
 
   async setNamespaceAlias(
@@ -196,6 +209,14 @@ export class GuardedChanges {
       write: async (grant) => edit.write(grant),
     }
   }
+}
+
+/** Lists the instances that an operator has taken out of traffic, and that an edit puts back. */
+function listReturning({ ref, before, after }: Forecast): readonly InstanceTarget[] {
+  return (before?.instances.list ?? []).flatMap((instance) => {
+    const edited = isInService(instance) ? undefined : after?.instances.get(instance.key)
+    return edited !== undefined && isInService(edited) ? { ref, key: instance.key } : []
+  })
 }
 
 function endHostDrain(instance: Instance): Instance {

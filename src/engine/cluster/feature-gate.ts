@@ -1,4 +1,5 @@
-import { PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
+import type { UpgradeState } from '../upgrade-state.ts'
+import { FEATURE_LEVEL, PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
 import { newFeaturesOf } from '../../core/registry/new-features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -22,11 +23,13 @@ interface FeatureGateDeps {
  * Each member stores the feature levels of the members that it is connected to. The level of a
  * member that is down is therefore still known after the others have restarted.
  */
-export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
+export class FeatureGate implements EntryConsumer<EntryChange>, UpgradeState, Disposable {
   readonly prefix = 'features/'
   readonly #deps: FeatureGateDeps
   /** The stored levels, by store key. */
   readonly #stored = new Map<string, number>()
+  readonly #listeners: (() => void)[] = []
+  #hasOlderMember = false
   #timer: Disposable | undefined
   #isWriting = false
 
@@ -39,7 +42,18 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
    * any entry as an upgraded one that may stay open.
    */
   start(): void {
-    this.#timer = this.#deps.clock.every(RECORD_MS, () => void this.#record())
+    this.#timer = this.#deps.clock.every(RECORD_MS, () => {
+      this.#reviewLevels()
+      void this.#record()
+    })
+  }
+
+  get hasOlderMember(): boolean {
+    return this.#hasOlderMember
+  }
+
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
   }
 
   [Symbol.dispose](): void {
@@ -55,6 +69,7 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
       if (value === undefined) this.#stored.delete(key)
       else this.#stored.set(key, Number(value) || 0)
     }
+    this.#reviewLevels()
   }
 
   /** Throws `conflict`, naming the member, if a change needs a version that a member may lack. */
@@ -76,10 +91,24 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
-  #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
+  #reviewLevels(): void {
+    const isOlder = (name: MemberName): boolean =>
+      this.#knownLevelsOf(name).some((level) => level < FEATURE_LEVEL)
+    const hasOlderMember = this.#deps.features.others.some(isOlder)
+    if (hasOlderMember === this.#hasOlderMember) return
+    this.#hasOlderMember = hasOlderMember
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** Returns the level that a member has announced, and its stored one if it is not connected. */
+  #knownLevelsOf(name: MemberName): readonly FeatureLevel[] {
     const { features } = this.#deps
     const stored = features.isConnected(name) ? undefined : this.#stored.get(this.prefix + name)
-    const levels = [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
+    return [features.featureLevelOf(name), stored].filter((level) => level !== undefined)
+  }
+
+  #obstacle(name: MemberName, needed: FeatureLevel): string | undefined {
+    const levels = this.#knownLevelsOf(name)
     if (levels.length === 0) {
       return `member ${name} is unreachable and may run an older version (start or remove it)`
     }

@@ -1,12 +1,14 @@
+import { NOT_REGISTERED, type InstanceTarget, type ReturnChecks } from './return-checks.ts'
+import { containsScope } from '../../core/registry/host-rules.ts'
 import { HOST_MARK } from '../../core/registry/drain-marks.ts'
 import { isHostDrained, hasSameDrains } from '../../core/registry/drain-reasons.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { keptUntil } from '../../core/registry/kept-address.ts'
 import { instanceRecordKey, readInstanceKey } from '../../core/registry/storage-format.ts'
-import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
+import { serviceId, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { canonicalHost } from '../../kernel/address.ts'
-import { CairnError } from '../../kernel/errors.ts'
+import { CairnError, hasCode } from '../../kernel/errors.ts'
 import type { DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
@@ -25,6 +27,7 @@ interface Deps extends Pick<NamingDeps, 'registry' | 'durable' | 'cluster'> {
   readonly naming: Naming
   readonly hostRules: HostRules
   readonly addressRules: AddressRules
+  readonly returnChecks: ReturnChecks
   readonly clock: Pick<EngineClock, 'after' | 'wall'>
 }
 
@@ -36,21 +39,23 @@ export interface HostDrainRequest {
   readonly allowsEmpty: boolean
 }
 
-interface Target {
-  readonly ref: ServiceRef
-  readonly key: InstanceKey
-}
-
-interface TargetOutcome extends Target {
+interface TargetOutcome extends InstanceTarget {
   readonly changed: boolean
   readonly error?: CairnError
+}
+
+interface AwaitedService {
+  readonly ref: ServiceRef
+  readonly reason: string
 }
 
 export interface HostDrainOutcome {
   readonly instances: readonly TargetOutcome[]
   readonly isRuleChanged: boolean
-  /** The end of the rule that the request has stored or renewed. */
-  readonly keptUntil?: number | undefined
+  /** Set if a drain could not store its rule, for lack of a quorum. */
+  readonly ruleError?: CairnError | undefined
+  /** After `endIfReady`: the services that are not back, each with the reason. */
+  readonly awaited?: readonly AwaitedService[] | undefined
   /** Set if the store could not be read or written, so that a rule may remain. */
   readonly mayBeKept?: true | undefined
 }
@@ -65,7 +70,7 @@ export class HostDrains {
     this.#scans = new ScanQueue(deps.clock)
   }
 
-  /** Drains a host. An instance that fails does not stop the others. */
+  /** Drains a host. An instance that fails does not stop the others, and nor does the rule. */
   async begin(grant: Grant<DrainHosts>, request: HostDrainRequest): Promise<HostDrainOutcome> {
     const { hostRules } = this.#deps
     const { keeps, allowsEmpty } = request
@@ -82,13 +87,13 @@ export class HostDrains {
     const present = targets
       .filter(({ ref }) => grant.toWrite(ref) !== undefined)
       .map(({ ref, key }) => instanceRecordKey(ref, key))
-    const drain = (some: readonly Target[]): Promise<readonly TargetOutcome[]> =>
+    const drain = (some: readonly InstanceTarget[]): Promise<readonly TargetOutcome[]> =>
       this.#changeEach(grant, some, (one, key) => this.#beginAt(one, key))
     // Everything durable goes first and together, so that it shares a transaction. If the guard has
     // to judge the drain again, nothing has changed yet.
     const stored = targets.filter(({ key }) => splitInstanceKey(key).kind === 'persistent')
     const [rule, first] = await Promise.all([
-      keeps ? hostRules.add(grant, host, present) : undefined,
+      keeps && this.#addRule(grant, host, present),
       drain(stored),
     ])
     // An instance may have registered in the meantime.
@@ -97,7 +102,19 @@ export class HostDrains {
     for (const outcome of await drain(targets.filter((target) => !done.has(idOf(target)))))
       done.set(idOf(outcome), outcome)
     const instances = targets.flatMap((target) => done.get(idOf(target)) ?? [])
-    return { instances, isRuleChanged: rule?.isChanged === true, keptUntil: rule?.until }
+    const ruleError = rule instanceof CairnError ? rule : undefined
+    return { instances, isRuleChanged: rule === true, ruleError }
+  }
+
+  /** Returns whether the rule is a change, or the error of a store that has no quorum. */
+  async #addRule(
+    grant: Grant<DrainHosts>,
+    host: string,
+    present: readonly string[],
+  ): Promise<boolean | CairnError> {
+    const result = await attempt(async () => this.#deps.hostRules.add(grant, host, present))
+    if (result instanceof CairnError && !hasCode(result, 'unavailable', 'timeout')) throw result
+    return result
   }
 
   /** Ends a host's drain. Without a quorum, it still ends that of the ephemeral instances. */
@@ -110,12 +127,58 @@ export class HostDrains {
     })
     await attempt(() => this.#endMissedDrains(grant, host))
     const targets = await this.#findDrained(grant, host)
-    const instances = await this.#changeEach(grant, targets, (one, key) => this.endAt(one, key))
+    await this.#deps.returnChecks.run(targets.filter(({ ref }) => grant.toWrite(ref)))
+    const instances = await this.#changeEach(grant, targets, (one, key) => this.#endAt(one, key))
     return {
       instances,
       isRuleChanged: removal === true,
       mayBeKept: removal instanceof CairnError || undefined,
     }
+  }
+
+  /**
+   * Undrains the instances of a host that are healthy and pass a check now. The host's drain ends
+   * only once every service that it took out has such an instance. Until then the rule stays, so
+   * that an application which registers late is checked before it gets traffic, too.
+   */
+  async endIfReady(grant: Grant<DrainHosts>, spelling: string): Promise<HostDrainOutcome> {
+    const { durable, returnChecks } = this.#deps
+    const host = canonicalHost(spelling)
+    await durable.afterSync(grant, () => undefined)
+    const drained = await this.#findDrained(grant, host)
+    const expected = new Map<string, AwaitedService>()
+    for (const { ref } of [...drained, ...this.#listRemembered(grant, host)]) {
+      if (grant.toWrite(ref)) expected.set(serviceId(ref), { ref, reason: NOT_REGISTERED })
+    }
+    const present = await this.#scan(grant, (service) =>
+      expected.has(serviceId(service.ref)) ? keysAt(service, host) : [],
+    )
+    const obstacles = await returnChecks.run(present)
+    for (const [{ ref }, reason] of obstacles) expected.set(serviceId(ref), { ref, reason })
+    const ready = present.filter((target) => !obstacles.has(target))
+    for (const { ref } of ready) expected.delete(serviceId(ref))
+    if (expected.size === 0) return { ...(await this.end(grant, host)), awaited: [] }
+
+    const readyIds = new Set(ready.map(idOf))
+    const returning = drained.filter((target) => readyIds.has(idOf(target)))
+    const instances = await this.#changeEach(grant, returning, (one, key) => this.#endAt(one, key))
+    return { instances, isRuleChanged: false, awaited: [...expected.values()] }
+  }
+
+  /**
+   * Lists the instances that were drained with a host's rules, although they may have deregistered
+   * since. A persistent one is gone only if somebody has deleted it, so nobody waits for that.
+   */
+  #listRemembered(grant: Grant<DrainHosts>, host: string): readonly InstanceTarget[] {
+    const { hostRules, registry } = this.#deps
+    return hostRules.list(grant, host).flatMap(({ addresses, scopes }) =>
+      addresses
+        .map((address) => readInstanceKey(address))
+        .filter(({ ref }) => containsScope(scopes, ref))
+        .filter(
+          ({ ref, key }) => splitInstanceKey(key).kind === 'ephemeral' || registry.find(ref, key),
+        ),
+    )
   }
 
   /** Drains one instance as part of its host. Returns true if anything has changed. */
@@ -132,6 +195,11 @@ export class HostDrains {
    * Returns true if anything has changed.
    */
   async endAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    await this.#deps.returnChecks.run([{ ref: grant.action.service, key }])
+    return this.#endAt(grant, key)
+  }
+
+  async #endAt(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
     const { registry, naming, addressRules } = this.#deps
     const wasKept = await addressRules.release(grant, key)
     const before = registry.find(grant.action.service, key)
@@ -166,7 +234,7 @@ export class HostDrains {
   }
 
   /** Returns the time until drained instances have expired from DNS caches. */
-  clearInMs(targets: readonly Target[]): number {
+  clearInMs(targets: readonly InstanceTarget[]): number {
     const { registry, clock } = this.#deps
     const times = targets.map(({ ref, key }) => registry.find(ref, key)?.drain?.clearAt ?? 0)
     return Math.max(0, Math.ceil(Math.max(...times) - clock.wall()))
@@ -183,7 +251,7 @@ export class HostDrains {
   }
 
   /** Returns the instances that are drained with a host, and its kept addresses. */
-  #findDrained(grant: Grant<DrainHosts>, host: string): Promise<readonly Target[]> {
+  #findDrained(grant: Grant<DrainHosts>, host: string): Promise<readonly InstanceTarget[]> {
     return this.#scan(grant, ({ instances, settings: { overrides = [] } }) => {
       const drained = [...instances.list.filter(isHostDrained), ...overrides.filter(keptUntil)]
       return [...new Set(drained.map(({ key }) => key))].filter(
@@ -196,9 +264,9 @@ export class HostDrains {
   #scan(
     grant: Grant<DrainHosts>,
     select: (service: RegistryService) => readonly InstanceKey[],
-  ): Promise<readonly Target[]> {
+  ): Promise<readonly InstanceTarget[]> {
     return this.#scans.enqueue(grant.client, async () => {
-      const targets: Target[] = []
+      const targets: InstanceTarget[] = []
       for (const [id, namespace] of this.#deps.registry.snapshot.namespaces) {
         if (!grant.mayEnter(id)) continue
         await visitServices(this.#scans, namespace, undefined, (service) => {
@@ -215,13 +283,13 @@ export class HostDrains {
 
   async #changeEach(
     grant: Grant<DrainHosts>,
-    targets: readonly Target[],
+    targets: readonly InstanceTarget[],
     change: (grant: Grant<WriteService>, key: InstanceKey) => Promise<boolean>,
   ): Promise<readonly TargetOutcome[]> {
     const outcomes: TargetOutcome[] = []
     // Without a quorum, each further batch would wait for the store again.
     let storeError: CairnError | undefined
-    const changeOne = async ({ ref, key }: Target): Promise<TargetOutcome> => {
+    const changeOne = async ({ ref, key }: InstanceTarget): Promise<TargetOutcome> => {
       const result = await attempt(async () => {
         const own = grant.toWrite(ref)
         if (own === undefined)
@@ -260,6 +328,6 @@ async function attempt<Result>(write: () => Promise<Result>): Promise<Result | C
   }
 }
 
-function idOf({ ref, key }: Target): string {
+function idOf({ ref, key }: InstanceTarget): string {
   return instanceRecordKey(ref, key)
 }

@@ -2,13 +2,13 @@ import {
   containsScope,
   HOST_RULE_PREFIX,
   hostRuleKey,
+  NO_END,
   readHostRule,
   type HostRule,
 } from '../../core/registry/host-rules.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { ADDRESS_RULE_MS } from '../../core/registry/override.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import { millis, type Millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Action, DrainHosts, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -75,15 +75,8 @@ export class HostRules {
     })
   }
 
-  /**
-   * Stores or renews a rule for the services that the caller may write. Returns the rule's end, and
-   * whether it covers more than before.
-   */
-  add(
-    grant: Grant<DrainHosts>,
-    host: string,
-    present: readonly string[],
-  ): MaybePromise<{ readonly isChanged: boolean; readonly until: Millis }> {
+  /** Stores a rule for the services that the caller may write. Returns true if that is a change. */
+  add(grant: Grant<DrainHosts>, host: string, present: readonly string[]): MaybePromise<boolean> {
     const { durable, clock, ruleExpiry } = this.#deps
     const by = grant.account
     const key = hostRuleKey({ host, by })
@@ -95,7 +88,7 @@ export class HostRules {
         old && ruleExpiry.isLive(old) && scopes.every((one) => containsScope(old.scopes, one))
       // An account cannot prolong the drain of services that it may no longer write.
       const isWider = isCovered && !old.scopes.every((one) => containsScope(scopes, one))
-      const term = isWider ? old : { at, until: millis(at + ADDRESS_RULE_MS) }
+      const term = isWider ? old : ({ at, until: NO_END, isLasting: true } as const)
       const rule: HostRule = isCovered
         ? { ...old, ...term }
         : { host, by, ...term, scopes, addresses: [] }
@@ -103,8 +96,23 @@ export class HostRules {
       const addresses = all.join().length > ADDRESSES_LENGTH_MAX ? [] : all
       const value = JSON.stringify({ ...rule, addresses })
       this.#checkQuota(by, value.length, old)
-      return { changes: [{ key, value }], outcome: { isChanged: !isCovered, until: rule.until } }
+      return { changes: [{ key, value }], outcome: !isCovered || rule.isLasting !== old.isLasting }
     })
+  }
+
+  /** Gives a host's lasting rules an end if its address has no instance, and otherwise none. */
+  async setOccupied(host: string, isOccupied: boolean): Promise<void> {
+    const { durable, clock } = this.#deps
+    const isOutdated = (rule: HostRule | undefined): rule is HostRule =>
+      rule?.isLasting === true && (rule.until === NO_END) !== isOccupied
+    for (const key of (this.#byHost.get(host) ?? []).filter(isOutdated).map(hostRuleKey)) {
+      await durable.write(INTERNAL_WRITE, () => {
+        const rule = this.#byKey.get(key)?.rule
+        if (!isOutdated(rule)) return { changes: [], outcome: undefined }
+        const until = isOccupied ? NO_END : clock.wall() + ADDRESS_RULE_MS
+        return { changes: [{ key, value: JSON.stringify({ ...rule, until }) }], outcome: undefined }
+      })
+    }
   }
 
   /**
@@ -152,7 +160,10 @@ export class HostRules {
 
   #checkQuota(account: string, added: number, replaced: HostRule | undefined): void {
     if (added > RULE_LENGTH_MAX) {
-      throw new CairnError('too_large', 'this account has too many permissions for --keep')
+      throw new CairnError(
+        'too_large',
+        'this account has too many permissions for a host rule: pass --keep=false',
+      )
     }
     const own = this.#byKey.values().filter(({ rule }) => rule.by === account && rule !== replaced)
     if (own.reduce((sum, { length }) => sum + length, added) > ACCOUNT_LENGTH_MAX) {

@@ -13,7 +13,12 @@ import {
   type InstanceKey,
 } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
-import { readServiceKey, serviceRecordKey } from '../../core/registry/storage-format.ts'
+import {
+  instanceRecordKey,
+  readInstanceKey,
+  readServiceKey,
+  serviceRecordKey,
+} from '../../core/registry/storage-format.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { hasCode } from '../../kernel/errors.ts'
@@ -25,6 +30,7 @@ import { NO_OPINION } from './second-opinions.ts'
 const TRIAL_TOPIC = 'check-trials'
 const HURRY_TOPIC = 'hurry-checks'
 const VOUCH_TOPIC = 'vouch-for-instances'
+const DISTRUST_TOPIC = 'distrust-instances'
 /** The checks of one call that run at once. `ProbeDriver.test` limits those of all calls. */
 const CONCURRENT_MAX = 50
 /** A call starts no check after this time, so that the next call can put the others first. */
@@ -37,23 +43,23 @@ const PEER_SLACK_MS = 500
 const RETRY_MS = millis(50)
 /** The checks of one call that the peers repeat. */
 const OPINIONS_MAX = 100
-/** The instances in one message of `hurry` or `vouch`. */
+/** The instances in one message of `hurry`, `vouch` or `distrust`. */
 const LISTED_MAX = 1_000
 
 /** The part of `ClusterQueries` that trials use. */
 interface TrialQueries {
   readonly others: readonly MemberName[]
-  handle(topic: string, handler: (text: string) => Promise<string> | undefined): void
+  handle(topic: string, handler: (text: string) => string | Promise<string> | undefined): void
   notify(to: MemberName, topic: string, text: string): void
   query(
     topic: string,
     text: string,
-    options: { readonly timeoutMs: Millis },
+    options?: { readonly timeoutMs: Millis },
   ): Promise<{ readonly answers: readonly string[] }>
 }
 
 interface Deps {
-  readonly probes: Pick<ProbeDriver, 'test' | 'hurry' | 'vouch'>
+  readonly probes: Pick<ProbeDriver, 'test' | 'hurry' | 'vouch' | 'distrust'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   readonly queries: TrialQueries | undefined
 }
@@ -63,13 +69,26 @@ function isPostponed({ outcome, error }: Finding): boolean {
   return outcome === 'untried' && (error === 'busy' || error === 'too_many_on_host')
 }
 
-/** Gets fresh evidence for a rollout. */
+interface FailedInstance {
+  readonly ref: ServiceRef
+  readonly key: InstanceKey
+  readonly error: string
+}
+
+/** Gets fresh evidence for a rollout, and for instances that return to traffic. */
 export class CheckTrials {
   readonly #deps: Deps
 
   constructor(deps: Deps) {
     this.#deps = deps
     deps.queries?.handle(TRIAL_TOPIC, (text) => this.#replyToTrial(text))
+    deps.queries?.handle(DISTRUST_TOPIC, (text) => {
+      for (const { record, error } of asObjects(parseJson(text))) {
+        const { ref, key } = readInstanceKey(asString(record))
+        deps.probes.distrust(ref, key, asString(error))
+      }
+      return ''
+    })
     for (const [topic, verb] of [
       [HURRY_TOPIC, 'hurry'],
       [VOUCH_TOPIC, 'vouch'],
@@ -114,6 +133,22 @@ export class CheckTrials {
   vouch(ref: ServiceRef, keys: readonly InstanceKey[]): void {
     for (const key of keys) this.#deps.probes.vouch(ref, key)
     this.#notifyPeers(VOUCH_TOPIC, ref, keys)
+  }
+
+  /** Makes instances without traffic unhealthy, and waits until the other members have done so. */
+  async distrust(failures: readonly FailedInstance[]): Promise<void> {
+    const { probes, queries } = this.#deps
+    for (const { ref, key, error } of failures) probes.distrust(ref, key, error)
+    if (queries === undefined || failures.length === 0) return
+    const listed = failures
+      .slice(0, LISTED_MAX)
+      .map(({ ref, key, error }) => ({ record: instanceRecordKey(ref, key), error }))
+    try {
+      await queries.query(DISTRUST_TOPIC, JSON.stringify(listed))
+    } catch (error) {
+      // An undrain must work under load too. The owner's own checks then find the failure.
+      if (!hasCode(error, 'overloaded')) throw error
+    }
   }
 
   #notifyPeers(topic: string, ref: ServiceRef, keys: readonly InstanceKey[]): void {

@@ -3,6 +3,8 @@
  * prober, and `#onResult` takes its result. `judgeCheck` decides what the result means for the
  * instance's health, and `#commitResult` commits a change.
  */
+import { isInService } from '../../core/routing/impact.ts'
+import type { UpgradeState } from '../upgrade-state.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { CheckAllowance } from '../../core/health/check-allowance.ts'
@@ -27,6 +29,7 @@ import {
   judgeCheck,
   judgeName,
   withoutFailures,
+  withoutSuccesses,
 } from '../../core/health/check-verdict.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
@@ -67,6 +70,8 @@ const STARTUP_POLL_MS = 100
  */
 const HURRIED_GAP_MS = 800
 const HURRIED_INTERVAL_MS = millis(1_000)
+/** An instance that fails as it returns is probably starting, and gets this many quick checks. */
+const STARTING_CHECKS = 30
 /** The share of the concurrency limit that tests of unsaved checks may occupy. */
 const TEST_SHARE = 0.1
 
@@ -111,6 +116,7 @@ interface ProbeDriverDeps extends Pick<
   }
   readonly load?: { readonly isShortOfCpu: boolean }
   readonly switches: SwitchStore
+  readonly upgrade: UpgradeState
   /** Returns true if another member checks the service's instances. */
   readonly isOwnedByPeer: (ref: ServiceRef) => boolean
   /** Selects the imported instances that are checked locally, instead of by their registry. */
@@ -182,12 +188,12 @@ export class ProbeDriver implements Disposable {
     this.#deps = deps
     this.#options = options
     this.#allowance = new CheckAllowance(options.perSecondMax)
-    const { registry, clock, rng, isUnverified } = deps
+    const { registry, clock, rng, isUnverified, upgrade } = deps
     this.#schedule = new ProbeSchedule(clock.now())
     this.lateness = new CheckLateness(deps, () =>
       Array.from(this.#queue.oldest(), ({ target, since }) => ({ ref: target.ref, since })),
     )
-    const targetOptions = { isEnabled: options.isEnabled, isUnverified }
+    const targetOptions = { isEnabled: options.isEnabled, isUnverified, upgrade }
     this.#targets = new CheckTargets(registry, targetOptions, (target, isChanged) => {
       const isPending = registry.find(target.ref, target.key)?.pending === true
       const isUrgent = isChanged || target.state.phase === 'failure_in_doubt'
@@ -212,6 +218,7 @@ export class ProbeDriver implements Disposable {
       share: (gaps) => this.#opinions?.share(gaps),
     })
     registry.onCommit(() => this.#arm())
+    upgrade.onChange(() => this.#arm())
   }
 
   /** Starts to exchange second opinions with the other members. */
@@ -337,7 +344,7 @@ export class ProbeDriver implements Disposable {
    */
   hurry(ref: ServiceRef, key: InstanceKey): void {
     const target = this.#targets.find(ref, key)
-    if (target !== undefined)
+    if (target !== undefined && !this.#hurryTimers.has(target))
       this.#hurry(target, target.isHealthy ? 0 : thresholdsOf(target.check).rise)
   }
 
@@ -352,6 +359,24 @@ export class ProbeDriver implements Disposable {
     if (target === undefined || !this.#isOwned(target) || instance?.down !== 'checks') return
     target.state = withoutFailures(target.state)
     this.#commitResult(ref, instance, true)
+  }
+
+  /**
+   * Makes an instance unhealthy that has failed a check just before its return to traffic. Every
+   * member does that, so that none gets the end of the drain before the owner's result.
+   */
+  distrust(ref: ServiceRef, key: InstanceKey, error: string): void {
+    const { registry, health, clock } = this.#deps
+    const target = this.#targets.find(ref, key)
+    const instance = registry.find(ref, key)
+    if (target === undefined || instance === undefined || isInService(instance)) return
+    target.state = withoutSuccesses(target.state)
+    target.countedAt = clock.now()
+    if (instance.down === undefined) {
+      const change = health.changeForCheck(ref, instance, false, readFailure(error))
+      registry.commit([this.#isOwned(target) ? change : { ...change, origin: 'member' }])
+    }
+    this.#hurry(target, STARTING_CHECKS)
   }
 
   /**

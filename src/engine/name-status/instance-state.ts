@@ -8,7 +8,7 @@ import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
  */
 export function instanceStateOf(instance: Instance): InstanceStateCode {
   const status = instanceStatusOf(instance)
-  if (status === INSTANCE_STATUS.DISABLED || status === INSTANCE_STATUS.WEIGHT_ZERO) return 'off'
+  if (!instance.enabled || status === INSTANCE_STATUS.WEIGHT_ZERO) return 'off'
   if (instance.drain !== undefined) return 'draining'
   return status === INSTANCE_STATUS.HEALTHY ? 'well' : 'unhealthy'
 }

@@ -1,5 +1,7 @@
+import { millis } from '../../kernel/brand.ts'
+import { keyOfSpec, type InstanceSpec } from './instance-builder.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
-import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
+import { checkTimeoutMs, healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
 import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
 import { setCheck } from '../../core/registry/checkers/check-updates.ts'
 import { passwordOf, type Checker } from '../../core/registry/checkers/checker.ts'
@@ -22,6 +24,9 @@ const INSTANCES_MAX = 10
 const BURST = 5
 const REFILL_MS = 1_000
 const CLIENTS_MAX = 10_000
+const FIRST_RESULT_POLL_MS = millis(10)
+/** The time for the prober to start, and for the members to exchange their results. */
+const FIRST_RESULT_SLACK_MS = 2_000
 
 type Address = Pick<Instance, 'ip' | 'port'>
 
@@ -44,7 +49,7 @@ interface Deps {
   readonly probes: Pick<ProbeDriver, 'test'>
   /** Returns false if the settings or Nacos' switch prevent checks of a host. */
   readonly mayCheck: (host: string) => boolean
-  readonly clock: Pick<EngineClock, 'now'>
+  readonly clock: Pick<EngineClock, 'now' | 'after'>
 }
 
 /**
@@ -59,14 +64,29 @@ export class CheckTests {
     this.#deps = deps
   }
 
-  /** Returns true if somebody has set a check for a new instance, and that check may run. */
-  willCheck(
-    grant: Grant<WriteService>,
-    { ip, cluster }: Pick<Instance, 'ip' | 'cluster'>,
-  ): boolean {
+  /** Returns true if a check will run on a new persistent instance. */
+  willCheck(grant: Grant<WriteService>, spec: InstanceSpec): boolean {
     const settings = this.#deps.naming.find(grant)?.settings ?? DEFAULT_SETTINGS
-    const checker = checkerAt(settings, cluster) ?? settings.check
-    return checker !== undefined && checker.type !== 'NONE' && this.#deps.mayCheck(ip)
+    const instance = { ...spec, key: keyOfSpec(spec), since: millis(0), drain: undefined }
+    return healthCheckOf(instance, settings) !== undefined && this.#deps.mayCheck(spec.ip)
+  }
+
+  /**
+   * Waits until a pending instance has passed or failed its first check, which runs at once. A
+   * check that cannot run leaves no trace in the instance, so the wait has a limit.
+   */
+  async whenFirstChecked(grant: Grant<WriteService>, spec: InstanceSpec): Promise<void> {
+    const { naming, clock } = this.#deps
+    const startedAt = clock.now()
+    for (;;) {
+      const service = naming.find(grant)
+      const instance = service?.instances.get(keyOfSpec(spec))
+      if (service === undefined || instance?.pending !== true || instance.failure) return
+      const check = healthCheckOf(instance, service.settings)
+      const limitMs = (check === undefined ? 0 : checkTimeoutMs(check)) + FIRST_RESULT_SLACK_MS
+      if (clock.now() - startedAt >= limitMs) return
+      await new Promise<void>((resolve) => void clock.after(FIRST_RESULT_POLL_MS, resolve))
+    }
   }
 
   async run(grant: Grant<WriteService>, request: CheckTestRequest): Promise<CheckTestReport> {

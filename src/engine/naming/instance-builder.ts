@@ -1,3 +1,5 @@
+import { NO_END } from '../../core/registry/host-rules.ts'
+import { isSplitWeight } from '../../core/routing/routed-list.ts'
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import { PENDING_HEALTH, preservedHealth } from '../../core/health/health-precedence.ts'
 import { startsPending } from '../../core/registry/clusters.ts'
@@ -10,7 +12,11 @@ import {
 } from '../../core/registry/instance.ts'
 import { checkImport, digestInstance, isEditedInstance } from '../../core/registry/import-marks.ts'
 import type { ImportMode } from '../../core/registry/import-mode.ts'
-import { applyAddressOverride, keepOverride } from '../../core/registry/override.ts'
+import {
+  applyAddressOverride,
+  keepOverride,
+  withoutOverride,
+} from '../../core/registry/override.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -162,10 +168,12 @@ export class InstanceBuilder {
   register(
     grant: Grant<WriteService>,
     { service, before }: PriorState,
-    spec: InstanceSpec,
+    sent: InstanceSpec,
     connection?: ConnectionId,
   ): Instance {
     const ref = grant.action.service
+    const isWrittenBack = service && before && isSplitWeight(service, before, sent.weight)
+    const spec = isWrittenBack ? { ...sent, weight: withoutOverride(before).weight } : sent
     // Clients re-register every few seconds; an instance that has its DNS name keeps it.
     const ownsName = before !== undefined && before.yields === undefined
     if (ownsName) return this.fromRegistration(ref, before, spec, connection)
@@ -248,7 +256,8 @@ export class InstanceBuilder {
     const rule = this.#hostRules.find(ref, added)
     let drains = (previous && drainsOf(previous)) ?? added.drains
     if (rule !== undefined && drains?.host === undefined) {
-      drains = { ...drains, by: rule.by, at: rule.at, host: { until: rule.until } }
+      const until = rule.isLasting ? NO_END : rule.until
+      drains = { ...drains, by: rule.by, at: rule.at, host: { until } }
     }
     return this.#drains.derive(ref, { ...added, drain: previous?.drain ?? added.drain, drains })
   }

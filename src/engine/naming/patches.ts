@@ -3,6 +3,7 @@ import type { InstanceKey } from '../../core/registry/ids.ts'
 import type {
   Instance,
   InstancePatch,
+  Override,
   OverrideTerms,
   OwnInstance,
 } from '../../core/registry/instance.ts'
@@ -23,19 +24,37 @@ export interface WeightChange {
  */
 export function applyInstancePatch(
   before: OwnInstance,
-  { terms, isCopied, ...patch }: InstancePatch,
+  { terms, isCopied, isForTwin, ...patch }: InstancePatch,
   setter: Pick<OverrideTerms, 'by' | 'at'>,
 ): OwnInstance {
   rejectImported(before)
   const { healthy } = patch
   const health = healthy === undefined ? {} : operatorHealth(before, healthy)
   const after = { ...before, ...patch, ...health }
-  const override = isCopied
+  const edited = isCopied
     ? remainingOverride(before.override, overriddenValues(before), after)
     : overrideOf(before, after, { ...terms, ...setter })
+  const twinUndo = twinUndoOf(before, patch, isForTwin === true)
+  const override = edited && (edited.twinUndo ?? twinUndo) ? { ...edited, twinUndo } : edited
   if (!isCopied) return { ...after, override }
   // A copied patch may leave an edited field as it is, so an edited instance remains one.
   const copy = { ...before, home: before.home ?? 'remote' }
   const importDigest = isEditedInstance(copy) ? before.importDigest : digestInstance(after)
   return { ...after, override, home: copy.home, importDigest }
+}
+
+/**
+ * Returns an override's `twinUndo` after a patch. A patch for the twin adds the values that it
+ * takes out of traffic. Any other value that somebody sets is meant to stay.
+ */
+function twinUndoOf(
+  before: OwnInstance,
+  patch: InstancePatch,
+  isForTwin: boolean,
+): Override['twinUndo'] {
+  let { enabled, weight } = before.override?.twinUndo ?? {}
+  if (patch.enabled !== undefined) enabled = (isForTwin && !patch.enabled) || undefined
+  if (patch.weight !== undefined)
+    weight = isForTwin && patch.weight === 0 ? before.weight : undefined
+  return (enabled ?? weight) === undefined ? undefined : { enabled, weight }
 }

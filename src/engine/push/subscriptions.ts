@@ -18,7 +18,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { Deliveries, Delivery, PushCallback } from '../push-delivery.ts'
 import type { EngineClock } from '../ports.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { hasNacosRouting, isHiddenFromClients } from '../../core/routing/routed-list.ts'
+import { hasRouting, isHiddenFromClients, nacosRoutingOf } from '../../core/routing/routed-list.ts'
 
 /**
  * A client subscribed to a service, and the means to push to it. Each protocol server implements
@@ -208,7 +208,7 @@ export class ServiceSubscriptions {
     registry.onCommit((changes) => {
       if (this.#size === 0) return
       for (const change of changes) {
-        if (affectsList(change)) this.#onChange(change.ref)
+        if (this.#affectsList(change)) this.#onChange(change.ref)
       }
     })
     registry.onRoles(({ ref }) => this.#onChange(ref))
@@ -310,6 +310,13 @@ export class ServiceSubscriptions {
     return all?.some(({ client, isPolled }) => !isPolled && client.app !== BRIDGE_APP_NAME) === true
   }
 
+  /** Pushes the lists that depend on whether Nacos clients follow routing by default. */
+  pushRouted(): void {
+    for (const { ref } of this.#byService.values()) {
+      if (this.#hasRouting(ref)) this.#onChange(ref)
+    }
+  }
+
   /** Subscriptions by client id. Clients without subscriptions are omitted. */
   get clients(): ReadonlyMap<string, ReadonlySet<ClientSubscription>> {
     return this.#byClient
@@ -369,6 +376,23 @@ export class ServiceSubscriptions {
     return watched
   }
 
+  /**
+   * As in Nacos, service settings reach clients with the next instance list. Routes are an
+   * exception, because bridges follow them. So are all settings of a service whose clients may
+   * follow its routing.
+   */
+  #affectsList(change: AppliedChange): boolean {
+    if (change.kind !== 'service_put') return change.kind !== 'service_removed'
+    const { ref, before = DEFAULT_SETTINGS, settings: after } = change
+    if (routingOf(before) !== routingOf(after) || this.#hasRouting(ref)) return true
+    return nacosRoutingOf(before) === true || nacosRoutingOf(after) === true
+  }
+
+  #hasRouting(ref: ServiceRef): boolean {
+    const service = findService(this.#registry.snapshot, ref)
+    return service !== undefined && hasRouting(service)
+  }
+
   #onChange(ref: ServiceRef): void {
     const watched = this.#byService.get(serviceId(ref))
     if (watched === undefined || watched.isDue) return
@@ -385,14 +409,4 @@ export class ServiceSubscriptions {
 
 function serialOf(version: PushedVersion | undefined): number {
   return version?.serial ?? 0
-}
-
-/**
- * As in Nacos, service settings reach clients with the next instance list. Routes are an exception,
- * because bridges follow them. So are all settings of a service whose clients follow its routing.
- */
-function affectsList(change: AppliedChange): boolean {
-  if (change.kind !== 'service_put') return change.kind !== 'service_removed'
-  const { before = DEFAULT_SETTINGS, settings: after } = change
-  return routingOf(before) !== routingOf(after) || hasNacosRouting(before) || hasNacosRouting(after)
 }

@@ -19,7 +19,7 @@ import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { visitServices } from '../registry/visit-services.ts'
-import { isHiddenFromClients } from '../../core/routing/routed-list.ts'
+import { isHiddenFromClients, isOfferedToClients } from '../../core/routing/routed-list.ts'
 
 const TOPIC = 'host-traffic'
 /** Each member scans its registry before it replies. */
@@ -93,7 +93,7 @@ export class HostTraffic {
     const { subscriptions, queries } = this.#deps
     for (const instance of instances.list) {
       if (canonicalHostOf(instance) !== host) continue
-      const { key, ip, port, cluster, kind, enabled, drain, copiedFrom } = instance
+      const { key, ip, port, cluster, kind, enabled, drain } = instance
       const isHidden = isHiddenFromClients(service, key)
       const clients = isHidden ? subscriptions.listUnconfirmed(ref, key, SUBSCRIBERS_MAX) : []
       if (!enabled && clients.length === 0) continue
@@ -108,7 +108,7 @@ export class HostTraffic {
         cluster,
         isEphemeral: kind === 'ephemeral',
         isInDns: enabled && drain === undefined,
-        isInNacos: enabled && copiedFrom === undefined,
+        isInNacos: isOfferedToClients(instance),
         subscribers: clients.map((client) => formatAddress(client.ip, client.port)),
       }
     }

@@ -13,7 +13,6 @@ import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from '../registry/visit-services.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
-import { hasNacosRouting } from '../../core/routing/routed-list.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { listNamesAtRisk } from '../risks/names-at-risk.ts'
@@ -62,7 +61,6 @@ export interface HostInstanceView extends Impact<string> {
   readonly isLast: boolean
   /** True if the host's drain also covers the next instance at this address. */
   readonly isKept: boolean
-  readonly isNacosRouted: boolean
 }
 
 interface HostView {
@@ -165,7 +163,6 @@ export class HostQueries {
           ...condition,
           isLast,
           isKept: rule !== undefined,
-          isNacosRouted: hasNacosRouting(service.settings),
           ...impact,
         })
       }

@@ -1,3 +1,4 @@
+import type { HostRuleWatch } from '../drains/host-rule-watch.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
@@ -100,6 +101,7 @@ interface QuerySources {
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
   readonly guard: Guard
+  readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
   readonly anonymousAccess: AnonymousAccess
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined

@@ -1,3 +1,4 @@
+import type { HostRuleWatch } from '../drains/host-rule-watch.ts'
 import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/problems/facts.ts'
 import { waitedMsOf, type ProbeResult } from '../../core/health/check.ts'
 import { describeFailure, HOST_BLOCKED } from '../../core/registry/check-failures.ts'
@@ -35,6 +36,7 @@ interface Deps {
     RoleDriver,
     'services' | 'findObstacles' | 'findBrokenReplicas' | 'findUnknownSources' | 'findMissingWrites'
   >
+  readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'after'>
 }
@@ -58,6 +60,7 @@ export class ServiceFactQueries {
     const gaps = this.#deps.probes.gaps.all
     return {
       failedHosts,
+      drainedNewcomers: this.#deps.hostRuleWatch.listNewcomers().slice(0, LISTED_MAX),
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
       unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
       rejectedMonitors: this.#findServers(databases, ({ denial, error }, isPrimary) => {

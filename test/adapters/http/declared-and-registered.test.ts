@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { HttpFixture } from './fixture.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance?serviceName=orders&port=80'
+const OVERRIDE = '/cairn/v1/instance/override?serviceName=orders&port=80'
 
 /** 10.0.0.1 has a persistent entry and an ephemeral one. 10.0.0.2 has one entry. */
 async function start(): Promise<HttpFixture> {
@@ -86,4 +87,37 @@ test('an ordinary update leaves a declared entry offline that was parked on purp
   expect(instances).toContainEqual(
     expect.objectContaining({ metadata: { from: 'file' }, weight: 0, excluded: 'disabled' }),
   )
+})
+
+test.each([
+  ['a stop hook', `PUT ${INSTANCE}&enabled=false`, 'file other'],
+  ['a stop hook that takes the weight', `PUT ${INSTANCE}&weight=0`, 'file other'],
+  ['an operator', `POST ${OVERRIDE}&enabled=false`, 'other'],
+])('what %s does to the declared entry after a new registration', async (_, request, expected) => {
+  await using fixture = await start()
+  const usable = async (): Promise<string> => {
+    const all = await shares(fixture)
+    return all
+      .flatMap((each) => each.match(/^\w+(?= (?:1|0\.5)$)/) ?? [])
+      .toSorted()
+      .join(' ')
+  }
+  await fixture.text(`${request}&ip=10.0.0.1`)
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1&ephemeral=true`)
+  expect(await usable()).toBe('other')
+  await fixture.text(`POST ${INSTANCE}&ip=10.0.0.1&metadata=from=application`)
+  fixture.clock.pass(1)
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1&ephemeral=true`)
+  await expect.poll(usable).toBe(expected)
+})
+
+test("an operator who confirms a stop hook's override makes it last", async () => {
+  await using fixture = await start()
+  await fixture.text(`PUT ${INSTANCE}&ip=10.0.0.1&enabled=false`)
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1&ephemeral=true`)
+  await fixture.text(`POST ${OVERRIDE}&ip=10.0.0.1&enabled=false`)
+  await fixture.text(`POST ${INSTANCE}&ip=10.0.0.1&metadata=from=application`)
+  fixture.clock.pass(1)
+  await fixture.text(`DELETE ${INSTANCE}&ip=10.0.0.1&ephemeral=true`)
+  expect(await listed(fixture)).toBe('other')
 })

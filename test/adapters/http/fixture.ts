@@ -117,9 +117,11 @@ export class HttpFixture implements AsyncDisposable {
   /** Only a test that overrides dependencies or uses `server` pays for a server of its own. */
   #own: HttpServer | undefined
   #borrowed: BorrowedServer | undefined
-  /** A release waits for its trials, so simulated time passes by itself while one is waiting. */
+  /** The number of other requests that wait for the result of a check. */
+  #checking = 0
+  /** Simulated time passes by itself while a request waits for checks. */
   readonly #pacer = setInterval(() => {
-    if (this.member.releases.waiting > 0) this.clock.pass(50)
+    if (this.member.releases.waiting + this.#checking > 0) this.clock.pass(50)
   }, 1).unref()
   status: ServerStatus = 'UP'
   isLive = true
@@ -176,10 +178,13 @@ export class HttpFixture implements AsyncDisposable {
       },
     )
     this.#started = this.member.start().then(() => this.member.notifier?.setStatic([]))
-    const { stalls } = this.member
+    const { stalls, returnChecks, checkTests } = this.member
+    returnChecks.run = this.#paced(returnChecks.run.bind(returnChecks))
+    checkTests.whenFirstChecked = this.#paced(checkTests.whenFirstChecked.bind(checkTests))
     this.admission =
       overrides.admission ?? new HttpAdmission(DEFAULT_ADMISSION_LIMITS, realTurns(), stalls)
     this.pushes = new UdpPushes({
+      upgrade: this.member.upgrade,
       subscriptions: this.member.subscriptions,
       listClock: this.member.listClock,
       clock: this.clock,
@@ -263,10 +268,19 @@ export class HttpFixture implements AsyncDisposable {
     return http
   }
 
+  #paced<Args extends unknown[], Result>(wait: (...args: Args) => Promise<Result>) {
+    return async (...args: Args) => {
+      this.#checking++
+      return wait(...args).finally(() => this.#checking--)
+    }
+  }
+
   #deps(): Omit<HttpDeps, 'explain'> {
     return {
       naming: this.member.naming,
       failOpen: this.member.failOpen,
+      upgrade: this.member.upgrade,
+      returnChecks: this.member.returnChecks,
       listClock: this.member.listClock,
       probes: this.member.probes,
       load: this.member.load,

@@ -10,10 +10,9 @@ import {
 import type { TrialOutcome } from '../../../src/core/definitions/trial.ts'
 import { PENDING_HEALTH } from '../../../src/core/health/health-precedence.ts'
 import { parseClusterName, parseWeight } from '../../../src/core/registry/ids.ts'
-import type { Instance } from '../../../src/core/registry/instance.ts'
+import { type Instance, STANDBY_KEY } from '../../../src/core/registry/instance.ts'
 import { Instances } from '../../../src/core/registry/instances.ts'
 import { STAGED_KEY } from '../../../src/core/registry/owners.ts'
-import { STANDBY_KEY } from '../../../src/core/registry/routing.ts'
 import {
   DEFAULT_SETTINGS,
   type RegistryService,

@@ -109,18 +109,19 @@ describe('a routed list', () => {
 
   test.each([
     [{}, '1*0.5 2*2'],
-    [{ 'dns.split': 'version=v2:10' }, '1*10000 2*1111'],
-    [{ 'dns.split': 'version=v2:0.01' }, '1*10000 2*1'],
-    [{ 'dns.split': 'version=v2:0' }, '1*10000'],
+    [{ 'dns.split': 'version=v2:10' }, '1*9973 2*1108'],
+    [{ 'dns.split': 'version=v2:0.01' }, '1*9973 2*1'],
+    [{ 'dns.split': 'version=v2:0' }, '1*9973'],
   ])('with %j is %s, except for a bridge', (rules, expected) => {
     const dns = serve(fleet, { ...ROUTED, ...rules })
     expect(list(dns)).toBe(expected)
     expect(list(dns, { isForBridge: true })).toBe('1*0.5 2*2')
-    expect(list(serve(fleet, rules))).toBe('1*0.5 2*2')
+    expect(list(serve(fleet, rules))).toBe(expected)
+    expect(list(serve(fleet, rules), { hasOlderMember: true })).toBe('1*0.5 2*2')
   })
 
   test.each([
-    ['version=v2:10', '2*1111'],
+    ['version=v2:10', '2*1108'],
     ['version=v2:0', '!2*2'],
   ])('is filtered by cluster after routing, which never empties it (%s)', (split, expected) => {
     const dns = serve(fleet, { ...ROUTED, 'dns.split': split }, 1)

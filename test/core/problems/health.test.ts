@@ -387,7 +387,7 @@ test.each([
     brokenReplicas: [],
     withoutRoles: [],
   }
-  const services = { ...databases, failedHosts: [], unchecked: [], unreached }
+  const services = { ...databases, failedHosts: [], drainedNewcomers: [], unchecked: [], unreached }
   expect(assess({}, 'abc', { services })).toMatchObject({
     toleratedFailures,
     problems: [{ code: 'check_overruled', members }],

@@ -82,7 +82,7 @@ test('a lookup of an alias lists its client for the service', async () => {
 })
 
 // Exact cache timing is tested in `test/engine/drains/drain-caches.prop.test.ts`.
-test('a drained instance leaves DNS answers, stays registered, and can return', async () => {
+test('a drained instance leaves DNS answers and lists, and can return', async () => {
   const path = '/cairn/v1/instance/drain?serviceName=orders&ip=127.0.0.1&port=80'
   const both = ['127.0.0.1', '127.0.0.2']
   for (const ip of both) await api().register('orders', ip, 80, EPHEMERAL)
@@ -92,9 +92,10 @@ test('a drained instance leaves DNS answers, stays registered, and can return', 
   const clearAt = drain['clearOfCachesAt']
   expect(Date.parse(clearAt ?? '') - Date.parse(outAt ?? '')).toBe(3_000)
   await expectAnswer('_all.orders.nacos', '127.0.0.2')
-  expect(await api().listed('orders')).toEqual(both)
+  expect(await api().listed('orders')).toEqual(['127.0.0.2'])
   using dns = new DnsClient(server().dns)
-  expect((await dns.query('orders.nacos', 'A')).answers).toMatchObject([{ ttl: 3 }])
+  const readAnswers = async (): Promise<unknown> => (await dns.query('orders.nacos', 'A')).answers
+  await expect.poll(readAnswers).toMatchObject([{ ttl: 3 }])
   await api().call('DELETE', path)
   await expectAnswer('_all.orders.nacos', ...both)
 })
@@ -139,7 +140,7 @@ async function cairn(line: string): Promise<string> {
   return stderr
 }
 
-test('a Nacos subscriber follows a canary and a drain only with nacos_routing', async () => {
+test('a Nacos subscriber follows a canary and a drain, unless its service opts out', async () => {
   for (const n of [1, 2, 3]) {
     await api().register('pay', `127.0.0.${n}`, 80, `${EPHEMERAL},version=v${n}`)
   }
@@ -149,20 +150,17 @@ test('a Nacos subscriber follows a canary and a drain only with nacos_routing', 
     expect((await lists.next()).value).toMatchObject(weights.map((weight) => ({ weight })))
   }
   await expectPush(1, 1, 1)
-  expect(await cairn('service set pay ttl=0s split=version=v3:20')).toContain('nacos_routing=true')
-  await define('pay', { nacos_routing: true })
-  await expectPush(10_000, 10_000, 5_000)
-  expect(await cairn('instance drain pay 127.0.0.1:80')).not.toContain('Nacos')
-  await expectPush(10_000, 2_500)
+  await cairn('service set pay ttl=0s split=version=v3:20')
+  await expectPush(9_973, 9_973, 4_987)
+  await cairn('instance drain pay 127.0.0.1:80')
+  await expectPush(9_973, 2_493)
   await define('pay', { split: { 'version=v3': 0 } })
-  await expectPush(10_000)
+  await expectPush(9_973)
   expect(await api().listed('pay')).toEqual(['127.0.0.2'])
-  expect(await cairn('service set pay nacos_routing=')).toContain('will ignore routes')
-  await expectPush(1, 1, 1)
-  expect(await cairn('service set pay nacos_routing=true')).not.toContain('will ignore')
-  await expectPush(10_000)
   await define('pay', { nacos_routing: false })
-  await expectPush(1, 1, 1)
+  await expectPush(1, 1)
+  await cairn('service set pay nacos_routing=')
+  await expectPush(9_973)
 })
 
 test('commands add instances to a new namespace, and drain and undrain a host', async () => {

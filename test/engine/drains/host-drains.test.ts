@@ -1,3 +1,4 @@
+import { INTERNAL_WRITE, type StoreClient } from '../../../src/engine/store/store-client.ts'
 import { expect, test } from 'vitest'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
@@ -5,7 +6,11 @@ import { toWrite } from '../grants.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { keysUnder } from '../../../src/core/store/write.ts'
-import { containsScope, HOST_RULE_PREFIX } from '../../../src/core/registry/host-rules.ts'
+import {
+  containsScope,
+  HOST_RULE_PREFIX,
+  hostRuleKey,
+} from '../../../src/core/registry/host-rules.ts'
 import { ADDRESS_RULE_MS } from '../../../src/core/registry/override.ts'
 import { parseBridgeName } from '../../../src/core/registry/ids.ts'
 import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
@@ -25,11 +30,24 @@ async function pass({ clock }: EngineFixture, ms: number): Promise<void> {
   await new Promise((resolve) => setImmediate(resolve))
 }
 
-test('an expired rule is deleted, and undrains only the instances that came later', async () => {
+test('a rule of 0.11.0 expires, and undrains only the instances that came later', async () => {
   const built = await build()
   const { naming, hostDrains } = built.member
   await naming.register(WEB, FIXED)
-  await hostDrains.begin(ADMIN, KEEP)
+  await hostDrains.begin(ADMIN, { ...KEEP, keeps: false })
+  const at = built.clock.wall()
+  const scopes = [{ namespace: '*', group: '*', name: '*' }]
+  const rule = {
+    host: KEEP.host,
+    by: 'ann',
+    at,
+    until: at + ADDRESS_RULE_MS,
+    scopes,
+    addresses: [],
+  }
+  await (built.member.durable as StoreClient).write(INTERNAL_WRITE, () => {
+    return { changes: [{ key: hostRuleKey(rule), value: JSON.stringify(rule) }], outcome: 0 }
+  })
   await naming.register(toWrite(ref('later')), FIXED)
   const read = async (one: EngineFixture): Promise<unknown> => [
     isEnabled(one, 'web', FIXED),
@@ -48,17 +66,45 @@ test('an expired rule is deleted, and undrains only the instances that came late
   expect(await read(restarted)).toEqual([false, true, 0])
 })
 
-test('a repeated --keep renews the rule, and reports no change', async () => {
+/** Lets days pass, with a scan of the rules before and after. */
+async function passDays(built: EngineFixture, days: number): Promise<void> {
+  await pass(built, 61_000)
+  built.clock.stepWall(days * 86_400_000)
+  await pass(built, 61_000)
+}
+
+test('a rule ends only after its address has had no instance for seven days', async () => {
   const built = await build()
   const { naming, hostDrains } = built.member
+  const restartAfter = async (days: number): Promise<unknown> => {
+    await naming.deregister(WEB, FIXED.key)
+    await passDays(built, days)
+    await naming.register(WEB, FIXED)
+    await passDays(built, 30)
+    return isEnabled(built, 'web', FIXED)
+  }
   await naming.register(WEB, FIXED)
   await hostDrains.begin(ADMIN, KEEP)
-  built.clock.stepWall(ADDRESS_RULE_MS - 10_000)
-  const keptUntil = built.clock.wall() + ADDRESS_RULE_MS
-  expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isRuleChanged: false, keptUntil })
-  await pass(built, 61_000)
-  await naming.register(WEB, BEATING)
-  expect(isEnabled(built, 'web', BEATING)).toBe(false)
+  await passDays(built, 30)
+  expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isRuleChanged: false })
+  expect([await restartAfter(6.9), await restartAfter(6.9)]).toEqual([false, false])
+  expect(await restartAfter(7.1)).toBe(true)
+})
+
+test('an instance that registers under a rule is a problem after a day, until a person acts', async () => {
+  const built = await build()
+  const { naming, hostDrains, serviceFacts } = built.member
+  const read = async (): Promise<unknown> => (await serviceFacts.read()).drainedNewcomers
+  await naming.register(WEB, FIXED)
+  await hostDrains.begin(ADMIN, KEEP)
+  await passDays(built, 3)
+  await naming.register(toWrite(ref('later')), FIXED)
+  await passDays(built, 0.9)
+  expect(await read()).toEqual([])
+  await passDays(built, 0.2)
+  expect(await read()).toEqual([{ host: KEEP.host, services: [ref('later')] }])
+  await hostDrains.begin(ADMIN, KEEP)
+  expect(await read()).toEqual([])
 })
 
 test('dns.drain takes a new instance out at once, and a known one after the TTL', async () => {

@@ -107,6 +107,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       serviceFacts: {
         read: async () => ({
           failedHosts: [],
+          drainedNewcomers: [],
           unchecked: [],
           unreached: [],
           rejectedMonitors: [],

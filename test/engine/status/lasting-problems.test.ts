@@ -141,6 +141,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   keepalived_down: { cluster: { floatingAddress: () => ({ ...FLOATING, hasKeepalived: false }) } },
 
   host_down: services({ failedHosts: [{ host: 'db', down: [DB, ref('web')], degraded: [] }] }),
+  host_still_drained: services({ drainedNewcomers: [{ host: 'db', services: [DB] }] }),
   monitor_rejected: services({ rejectedMonitors: [MISSED] }),
   instances_unchecked: services({ unchecked: [MISSED] }),
   check_overruled: services({ unreached: [MISSED] }),

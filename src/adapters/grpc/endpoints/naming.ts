@@ -116,11 +116,15 @@ function listResponse(
   return shareList([start, hosts, `${adaptServiceInfo(after, agent)}}`])
 }
 
-function query({ naming, subscriptions, listClock, failOpen }: GrpcDeps): AnyGrpcEndpoint {
+function query({ naming, subscriptions, listClock, failOpen, upgrade }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
     response: 'QueryServiceResponse',
-    parse: ({ body }) => ({ ...parseServiceQueryRequest(body), failOpen }),
+    parse: ({ body }) => ({
+      ...parseServiceQueryRequest(body),
+      failOpen,
+      hasOlderMember: upgrade.hasOlderMember,
+    }),
     access: reads,
     handle(request, grant, connection) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
@@ -133,7 +137,7 @@ function query({ naming, subscriptions, listClock, failOpen }: GrpcDeps): AnyGrp
 
 /** Endpoint for subscriptions. A second subscription to the same service replaces the first. */
 function subscribe(
-  { naming, subscriptions, listClock, failOpen }: GrpcDeps,
+  { naming, subscriptions, listClock, failOpen, upgrade }: GrpcDeps,
   lists: ListPushes,
 ): AnyGrpcEndpoint {
   return grpcEndpoint({
@@ -150,7 +154,8 @@ function subscribe(
         isSubscribe ? subscriptions.resubscribe(grant, subscriber, previous) : undefined,
       )
       if (isSubscribe) connection.retainGrant(grant)
-      const variant = { ...request, isForBridge: isBridge(connection), failOpen }
+      const { hasOlderMember } = upgrade
+      const variant = { ...request, isForBridge: isBridge(connection), failOpen, hasOlderMember }
       const info = encodeServiceInfoParts(naming.find(grant), variant, listClock.now())
       return listResponse(',"message":"success"', info, connection.clientInfo.agent)
     },

@@ -25,8 +25,8 @@ import type { Grant } from '../../../engine/auth/authorizer.ts'
 const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
 
 /**
- * Returns the endpoints that start and cancel draining an instance, which takes it out of DNS
- * answers. The instance is identified by Nacos parameters such as `serviceName`, `ip` and `port`.
+ * Returns the endpoints that start and cancel draining an instance, which takes it out of
+ * traffic. The instance is identified by Nacos parameters such as `serviceName`, `ip` and `port`.
  */
 export function drainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [beginEndpoint(deps), endEndpoint(deps)]
@@ -114,17 +114,24 @@ async function drain(
     ...drainToJson(last),
     clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
     changed: haveChanged(instances, naming.find(grant)),
-    nacos: address.coversNacos && instances.every(({ copiedFrom }) => copiedFrom === undefined),
+    nacos: address.coversNacos,
   }
 }
 
 function endEndpoint(deps: HttpDeps): AnyEndpoint {
   return guardedEndpoint(deps, {
     route: 'DELETE /instance/drain',
-    parse: (http) => ({ ...parseDrainRequest(http.params), begin: parseGuard(http) }),
+    parse: (http) => ({
+      ...parseDrainRequest(http.params),
+      ifReady: booleanParam(http.params, 'ifReady', false),
+      begin: parseGuard(http),
+    }),
     access: writesService,
-    async handle({ begin, ...address }, grant) {
-      const result = await deps.guardedChanges.editService(grant, begin('way_out'), {
+    async handle({ begin, ifReady, ...address }, grant) {
+      const request = begin('way_out')
+      const unready = ifReady ? await describeUnready(deps, grant, address) : undefined
+      if (unready !== undefined) return jsonReply(unready)
+      const result = await deps.guardedChanges.editService(grant, request, {
         addresses: [address],
         intend(service) {
           const instances = requireInstances(service, address)
@@ -133,9 +140,27 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
         },
         write: (own) => endDrain(deps, own, address),
       })
-      return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
+      const awaited = ifReady ? [] : undefined
+      return jsonReply({ ...result.outcome, awaited, ...guardToJson(deps, grant, result) })
     },
   })
+}
+
+/** Checks the instances at an address. Returns undefined if one of them is ready for traffic. */
+async function describeUnready(
+  { naming, returnChecks }: HttpDeps,
+  grant: Grant<WriteService>,
+  address: DrainParams,
+): Promise<DrainResponse | undefined> {
+  const { ref } = address
+  const instances = await naming.withTargets(grant, [address], (service) =>
+    requireInstances(service, address),
+  )
+  const obstacles = await returnChecks.run(instances.map(({ key }) => ({ ref, key })))
+  const [reason] = obstacles.values()
+  if (reason === undefined || obstacles.size < instances.length) return undefined
+  const awaited = [{ namespace: ref.namespace, group: ref.group, name: ref.name, reason }]
+  return { ...instanceIdentityToJson(ref, instances[0]), drain: 'kept', changed: false, awaited }
 }
 
 /** The drain of one cluster ends only by a request that names the cluster or the drain's label. */
@@ -173,7 +198,7 @@ function haveChanged(before: readonly Instance[], service: RegistryService | und
 
 function parseDrainRequest(params: RequestParams): DrainParams {
   const owner = optionalParam(params, 'owner')
-  const coversNacos = booleanParam(params, 'nacos', false) || undefined
+  const coversNacos = booleanParam(params, 'nacos', true) || undefined
   return {
     ...parseInstanceAddress(params),
     coversNacos,

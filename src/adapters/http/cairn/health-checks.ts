@@ -226,7 +226,8 @@ export function parseCheckEdit(
 }
 
 function parseCheckParam(params: RequestParams): CheckInput {
-  return parseCheck(parseJson(requiredParam(params, 'check')))
+  const input = parseCheck(parseJson(requiredParam(params, 'check')))
+  return { ...input, keepsScope: booleanParam(params, 'keepScope', false) }
 }
 
 function parseCluster(params: RequestParams): CheckRequest['cluster'] {

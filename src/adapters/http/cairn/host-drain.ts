@@ -1,3 +1,4 @@
+import { CairnError } from '../../../kernel/errors.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -11,8 +12,7 @@ import { writesService } from '../auth-actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
 import type { HostDrainOutcome } from '../../../engine/drains/host-drains.ts'
-import { exactly } from './exact-fields.ts'
-import { guardedEndpoint, guardToJson, parseGuardOptions } from './guard.ts'
+import { guardedEndpoint, guardToJson, parseGuard, parseGuardOptions } from './guard.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */
 export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -23,8 +23,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     verb: 'drained' | 'undrained',
     outcome: HostDrainOutcome,
   ): WholeHostDrainResponse => {
-    if (outcome.isRuleChanged || outcome.keptUntil !== undefined)
-      void audit.log(grant, `host_${verb}`, host, 'done')
+    if (outcome.isRuleChanged) void audit.log(grant, `host_${verb}`, host, 'done')
     const instances = outcome.instances.flatMap(({ ref, key, changed, error }) => {
       const { ip, port, cluster, kind } = splitInstanceKey(key)
       const subject = instanceAuditName(ref, { ip, port, cluster })
@@ -36,23 +35,27 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       return { namespace, group, name, ip, port, cluster, isEphemeral, changed, error: failure }
     })
     const changed = outcome.isRuleChanged || outcome.instances.some((one) => one.changed)
-    const keptUntil =
-      outcome.keptUntil === undefined ? undefined : new Date(outcome.keptUntil).toISOString()
-    return exactly({ ...outcome, instances, changed, keptUntil })
+    const { isRuleChanged, mayBeKept } = outcome
+    const awaited = outcome.awaited?.map(({ ref: { namespace, group, name }, reason }) => {
+      return { namespace, group, name, reason }
+    })
+    return { instances, changed, isRuleChanged, mayBeKept, awaited }
   }
   const begin = guardedEndpoint(deps, {
     route: 'POST /hosts/drain',
     parse: ({ params }) => ({
       host: parseHost(requiredParam(params, 'ip')),
-      keeps: booleanParam(params, 'keep', false),
+      keeps: booleanParam(params, 'keep', true),
       allowsEmpty: booleanParam(params, 'allowEmpty', false),
       options: parseGuardOptions(params),
     }),
     access: drainsHosts,
     async handle({ options, ...request }, grant) {
       const result = await guardedChanges.drainHost(grant, options, request)
+      const json = report(grant, request.host, 'drained', result.outcome)
+      if (result.outcome.ruleError !== undefined) throw withoutRuleError(result.outcome)
       return jsonReply({
-        ...report(grant, request.host, 'drained', result.outcome),
+        ...json,
         clearInMs: hostDrains.clearInMs(result.outcome.instances),
         ...guardToJson(deps, grant, result),
       })
@@ -60,18 +63,29 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   })
   const end = guardedEndpoint(deps, {
     route: 'DELETE /hosts/drain',
-    parse: ({ params }) => ({
-      host: parseHost(requiredParam(params, 'ip')),
-      options: parseGuardOptions(params),
+    parse: (http) => ({
+      host: parseHost(requiredParam(http.params, 'ip')),
+      ifReady: booleanParam(http.params, 'ifReady', false),
+      begin: parseGuard(http),
     }),
     access: drainsHosts,
-    async handle({ host, options }, grant) {
-      const result = await guardedChanges.undrainHost(grant, options, host)
-      const json = report(grant, host, 'undrained', result.outcome)
+    async handle({ begin: beginChange, ...request }, grant) {
+      const result = await guardedChanges.undrainHost(grant, beginChange('way_out'), request)
+      const json = report(grant, request.host, 'undrained', result.outcome)
       return jsonReply({ ...json, ...guardToJson(deps, grant, result) })
     },
   })
   return [begin, end, endAtInstanceEndpoint(deps)]
+}
+
+/** A client must not take a drain without its rule for complete, so the request fails. */
+function withoutRuleError({ instances }: HostDrainOutcome): CairnError {
+  const count = instances.filter(({ error }) => error === undefined).length
+  const message =
+    `drained ${count} of the host's ${instances.length} instances, but this will not outlast ` +
+    'a restart of their applications, because the server cannot reach a quorum; ' +
+    'drain the host again when the quorum is back'
+  return new CairnError('unavailable', message)
 }
 
 function drainsHosts(): DrainHosts {

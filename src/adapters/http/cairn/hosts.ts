@@ -11,7 +11,7 @@ import { parseListLimit } from './limit-param.ts'
 import { HOST_MARK, isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { hostDrainEndpoints } from './host-drain.ts'
 import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
-import type { HostRule } from '../../../core/registry/host-rules.ts'
+import { NO_END, type HostRule } from '../../../core/registry/host-rules.ts'
 import { impactToJson } from './impact.ts'
 import { exactly } from './exact-fields.ts'
 
@@ -59,7 +59,7 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 
 function ruleToJson({ by, until, scopes }: HostRule): HostRuleJson {
   const services = scopes.map(({ namespace, group, name }) => ({ namespace, group, name }))
-  return { by, until: isoDate(until), services }
+  return { by, until: isoDate(until), hasNoEnd: until === NO_END || undefined, services }
 }
 
 function instanceToJson(
@@ -82,7 +82,6 @@ function instanceToJson(
     ...impactToJson(status, zone),
     isKeptOffline: isKeptOffline || undefined,
     hasHostDrainKey: isHostDrained(instance) || instance.metadata.has(HOST_MARK) || undefined,
-    isNacosRouted: status.isNacosRouted || undefined,
     isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
     reason: reason ?? null,

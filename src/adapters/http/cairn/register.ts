@@ -64,6 +64,7 @@ export function persistentInstanceEndpoint(deps: HttpDeps): AnyEndpoint {
         },
       })
       const { update, spec, outcome } = result.outcome
+      if (flags.isPendingIfChecked) await checkTests.whenFirstChecked(grant, spec)
       return jsonReply({
         ...instanceIdentityToJson(ref, spec),
         outcome,

@@ -7,7 +7,6 @@ import { parseListQuery, parseUdpPort } from '../../../core/nacos/parse-service.
 import { PUSHED_CACHE_MS } from '../../../core/nacos/push-packet.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import type { NamingClient } from '../../../core/registry/clients.ts'
-import { DEFAULT_CLUSTER } from '../../../core/registry/ids.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { shareList } from '../../responses/shared-body.ts'
 import { endpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -39,6 +38,7 @@ export function instanceListEndpoint(
         isForScript: listener === undefined && isFromScript(request),
         rebuildsHeartbeats: api === NAMING_V1 && rebuildsHeartbeats(request.agent),
         failOpen,
+        hasOlderMember: deps.upgrade.hasOlderMember,
       }
       return { ref: query.ref, query, listener }
     },
@@ -75,21 +75,18 @@ function pushTargetOf({ params, address, agent }: ApiRequest): NamingClient | un
   return { id: `${ip}:${port}#true`, ip, port, agent, app: '' }
 }
 
-/**
- * Returns the v3 endpoint that lists instances as an array. Without a cluster parameter, clients
- * get the default cluster and operators get all clusters.
- */
+/** Returns the v3 endpoint that lists instances as an array. */
 export function instanceListEndpointV3(
-  { naming, failOpen }: HttpDeps,
+  { naming, failOpen, upgrade }: HttpDeps,
   caller: 'client' | 'operator',
 ): AnyEndpoint {
-  const defaultCluster = caller === 'client' ? DEFAULT_CLUSTER : ''
   return endpoint({
     route: 'GET /instance/list',
     parse: (request) => ({
-      ...parseListQuery(request.params, 'clusterName', defaultCluster),
+      ...parseListQuery(request.params, 'clusterName'),
       isForScript: isFromScript(request),
       failOpen,
+      hasOlderMember: upgrade.hasOlderMember,
     }),
     access: readsService,
     handle(query, grant) {

@@ -1,3 +1,4 @@
+import { isSplitWeight } from '../../../core/routing/routed-list.ts'
 import { isClientLibrary, isStrictUpdater } from '../../../core/nacos/user-agent.ts'
 import { hostJson } from '../../../core/nacos/encode-instance.ts'
 import {
@@ -7,7 +8,7 @@ import {
   resolveInstanceKey,
 } from '../../../core/nacos/find-instance.ts'
 import { optionalParam } from '../../../core/nacos/params.ts'
-import type { Instance } from '../../../core/registry/instance.ts'
+import { type Instance, isClosed } from '../../../core/registry/instance.ts'
 import {
   parseInstanceUpdate,
   twinPatchOf,
@@ -17,6 +18,7 @@ import {
   parseInstance,
   parseInstanceAddress,
   parseInstanceQuery,
+  type InstanceAddress,
   type ParsedInstance,
 } from '../../../core/nacos/parse-instance.ts'
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
@@ -24,8 +26,7 @@ import { defaultInstanceKind } from '../../../core/nacos/switches.ts'
 import * as texts from '../../../core/nacos/error-messages.ts'
 import { DEFAULT_CLUSTER, instanceKey } from '../../../core/registry/ids.ts'
 import { parseImportMode } from '../../../core/nacos/parse-import.ts'
-import { isClosed } from '../../../core/registry/instance.ts'
-import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
+import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { MaybePromise } from '../../../engine/store/store-client.ts'
@@ -107,8 +108,7 @@ export function updateInstanceEndpoint(
         if (service === undefined) return failure(21004, missingForUpdate(ref))
         const existing = findInstance(service, input, resolveCluster(service, input))
         if (existing === undefined) return noInstance
-        const twin = findTwin(service, input, existing)
-        const changed = patchAddress(overrides, grant, { existing, twin }, input.amendment)
+        const changed = patchAddress(overrides, grant, { service, existing }, input)
         return mapMaybePromise(changed, ({ length }) => (length === 0 ? noInstance : success))
       }),
   })
@@ -118,15 +118,23 @@ export function updateInstanceEndpoint(
 function patchAddress(
   overrides: HttpDeps['overrides'],
   grant: Grant<WriteService>,
-  { existing, twin }: { readonly existing: Instance; readonly twin: Instance | undefined },
-  amendment: InstanceUpdater,
+  { service, existing }: { readonly service: RegistryService; readonly existing: Instance },
+  request: InstanceAddress & { readonly amendment: InstanceUpdater },
 ): MaybePromise<readonly Instance[]> {
-  const twinPatch = twin && twinPatchOf(amendment, existing, twin)
+  const update: InstanceUpdater = (before) => {
+    const { weight, ...rest } = request.amendment(before)
+    return weight === undefined || isSplitWeight(service, existing, weight)
+      ? rest
+      : { ...rest, weight }
+  }
+  const twin = findTwin(service, request, existing)
+  const twinPatch = twin && twinPatchOf(update, existing, twin)
   if (twin === undefined || twinPatch === undefined)
-    return overrides.patch(grant, existing.key, amendment)
-  return Promise.resolve(overrides.patch(grant, twin.key, () => twinPatch)).then(() =>
-    overrides.patch(grant, existing.key, amendment),
-  )
+    return overrides.patch(grant, existing.key, update)
+  const isForTwin = twin.kind === 'persistent' || undefined
+  return Promise.resolve(
+    overrides.patch(grant, twin.key, () => ({ ...twinPatch, isForTwin })),
+  ).then(() => overrides.patch(grant, existing.key, update))
 }
 
 function missingForUpdate(ref: ServiceRef): string {
@@ -169,11 +177,10 @@ export function putInstanceEndpoint({
     access: writesService,
     handle: (input, grant) =>
       naming.withTargets(grant, [input], (service) => {
-        const { ref, instance, isStrict, amendment } = input
+        const { ref, instance, isStrict } = input
         const existing = findInstance(service, input, resolveCluster(service, input))
-        if (existing !== undefined) {
-          const twin = findTwin(service, input, existing)
-          const changed = patchAddress(overrides, grant, { existing, twin }, amendment)
+        if (service !== undefined && existing !== undefined) {
+          const changed = patchAddress(overrides, grant, { service, existing }, input)
           return mapMaybePromise(changed, ({ length }) =>
             length === 0 ? instanceMissing(ref, instance) : NAMING_V1.success,
           )

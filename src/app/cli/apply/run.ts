@@ -1,22 +1,16 @@
 import { PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
-import { isStandby, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
-import { groupedName } from '../../../core/registry/state.ts'
 import { LEFT_UNHEALTHY_TEXT } from '../../../core/routing/reason-text.ts'
 import { CairnError, hasCode, errorMessage } from '../../../kernel/errors.ts'
-import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { rejectMissingNamespace } from '../namespace-lookup.ts'
 import type { ProgressWithText } from '../progress.ts'
-import { warnOfIgnoredRouting } from '../services/subscriber-warnings.ts'
 import { Release } from './release.ts'
 import { formatReport } from './report.ts'
 import { FileErrors, readTargets, reportErrors, type Target } from './targets.ts'
 import type { ApplyArgs } from './usage.ts'
 import { waitUntilUp } from './wait.ts'
-
-const CONCURRENCY = 16
 
 /** Runs `cairn apply` and returns the exit code. */
 export async function runApply(
@@ -46,9 +40,6 @@ export async function runApply(
   const isChanged = (target: Target): boolean => release.plans.get(target)?.changed === true
   if (args.isDryRun) return targets.some(isChanged) ? EXIT.FAILED : 0
 
-  await forEachConcurrent(targets.filter(isChanged).filter(hasRouting), CONCURRENCY, ({ ref }) =>
-    warnOfIgnoredRouting({ namespaceId: ref.namespace, serviceName: groupedName(ref) }, context),
-  )
   if (!args.isWaiting) return 0
   const listed = targets.filter(({ json }) => json !== undefined)
   const services = listed.map((target) => ({ ref: target.ref, isChanged: isChanged(target) }))
@@ -67,10 +58,4 @@ async function rejectMissingNamespaces(
       throw new CairnError('not_found', `${first?.locate()}: ${errorMessage(error)}`)
     })
   }
-}
-
-function hasRouting({ definition }: Target): boolean {
-  const { policy = [], instances = [] } = definition ?? {}
-  const keys = new Set(policy.flatMap((entry) => (entry.kind === 'metadata' ? [entry.key] : [])))
-  return keys.has(ROUTE_KEY) || keys.has(SPLIT_KEY) || instances.some(isStandby)
 }

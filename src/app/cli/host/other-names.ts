@@ -8,7 +8,7 @@ import { formatCommand } from '../../../kernel/command-line.ts'
 import { callRoute, type Form } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { isOn } from '../flags.ts'
+import { booleanFlag, isOn } from '../flags.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { nameOf } from '../services/host-instance.ts'
 import { requestExplanation } from '../services/lookups.ts'
@@ -34,7 +34,7 @@ export async function reportMissedInstances(
 ): Promise<readonly HostInstanceJson[]> {
   const host = canonicalHost(args.positionals[0] ?? '')
   const flags = {
-    keep: isOn(args.flags, 'keep') || undefined,
+    keep: booleanFlag(args.flags, 'keep'),
     wait: isOn(args.flags, 'wait') || undefined,
   }
   const missed: HostInstanceJson[] = []

@@ -5,12 +5,13 @@ import {
   type CommandArgs,
   OUTPUT_FLAG,
   GUARD_FLAGS,
+  UNDRAIN_FLAGS,
   type GuardFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
 export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'keep' | 'allow-empty' | GuardFlag
+type HostFlag = 'wait' | 'timeout' | 'keep' | 'allow-empty' | GuardFlag
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -22,11 +23,11 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
     show: { synopsis: 'HOST', summary: 'list the instances on a host' },
     drain: {
       synopsis: 'HOST',
-      summary: "remove a host's instances from DNS and from Nacos clients",
+      summary: 'take a host out of DNS and away from Nacos clients, until undrain',
       flags: {
         wait: switchFlag('wait for all members, subscribers and DNS caches'),
-        keep: switchFlag('keep applications that restart out of traffic, for up to 7 days'),
-        'allow-empty': switchFlag('with --keep: accept a host that has no instance now'),
+        keep: switchFlag('on by default; with --keep=false, later instances get traffic'),
+        'allow-empty': switchFlag('accept a host that has no instance now'),
         ...GUARD_FLAGS,
         ...YES_FLAG,
       },
@@ -34,7 +35,7 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
     undrain: {
       synopsis: 'HOST',
       summary: 'end a host drain; an instance with its own drain stays drained',
-      flags: GUARD_FLAGS,
+      flags: { ...UNDRAIN_FLAGS, ...GUARD_FLAGS },
     },
   },
   notes: [

@@ -13,6 +13,7 @@ import {
   YES_FLAG,
   OUTPUT_FLAG,
   GUARD_FLAGS,
+  UNDRAIN_FLAGS,
 } from '../define-command.ts'
 import {
   CHECK_HELP,
@@ -110,7 +111,7 @@ ${POLICY_HELP}  names.LABEL=version=v2        an extra DNS name with its own rou
 
 const VALUES = {
   weight: valueFlag('NUMBER', 'relative share of traffic, from 0 to 10000'),
-  standby: choiceFlag(BOOLEAN_VALUES, 'in DNS only while no other instance is healthy'),
+  standby: choiceFlag(BOOLEAN_VALUES, 'gets traffic only while no other instance is healthy'),
   metadata: valueFlag('KEY=VALUE,...', ''),
 }
 const EDITS = ['weight', 'enabled', 'standby', 'metadata'] as const
@@ -126,12 +127,12 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     },
     add: {
       synopsis: TARGET,
-      summary: 'add a persistent instance, and its service if necessary',
+      summary: 'add a persistent instance, which gets traffic once it passes a check',
       flags: {
         ...VALUES,
         check: valueFlag(
           'CHECK',
-          "set the service's health check; the instance enters DNS when it passes",
+          "set the service's health check; none for an instance without TCP",
         ),
         ...GUARD_FLAGS,
       },
@@ -165,9 +166,9 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     },
     drain: {
       synopsis: TARGET,
-      summary: 'remove an instance from DNS, and with --nacos from Nacos clients',
+      summary: 'remove an instance from DNS and from Nacos clients',
       flags: {
-        nacos: switchFlag('also hide it from Nacos clients, until undrain'),
+        nacos: switchFlag('on by default; --nacos=false leaves it to Nacos clients'),
         wait: switchFlag('return only when DNS caches have expired'),
         owner: valueFlag('LABEL', 'label the drain'),
         ...GUARD_FLAGS,
@@ -176,8 +177,12 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     },
     undrain: {
       synopsis: TARGET,
-      summary: 'return a drained instance to traffic',
-      flags: { owner: valueFlag('LABEL', 'end only a drain that has this label'), ...GUARD_FLAGS },
+      summary: 'check a drained instance, and return it to traffic',
+      flags: {
+        owner: valueFlag('LABEL', 'end only a drain that has this label'),
+        ...UNDRAIN_FLAGS,
+        ...GUARD_FLAGS,
+      },
     },
   },
   flags: INSTANCE_SCOPE,

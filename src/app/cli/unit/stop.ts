@@ -85,7 +85,7 @@ async function drain(
   { unit }: UnitArgs,
   { url, write }: ClientCommandContext,
 ): Promise<number | undefined> {
-  const form = { ...instance, owner, ownUnit: 'true' }
+  const form = { ...instance, owner, nacos: 'true', ownUnit: 'true' }
   const name = describeInstance(instance)
   const request = callRoute(url, 'POST /instance/drain', { ...form, ifReplaced: 'true' })
   const response = await request.catch(ignoreNotFound)

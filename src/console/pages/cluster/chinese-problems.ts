@@ -430,6 +430,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '故障转移后，DNS 可能返回未在复制的旧主库。',
     '请将 USER 替换为检查账号，在主库上运行：',
   ],
+  host_still_drained: [
+    '{services} 在已摘流的主机 {subjects} 上注册已超过一天。',
+    '该实例不会获得流量，但此地址可能已分配给新的机器。',
+    '如果维护仍在进行，请再次对主机摘流。如果维护已结束，或地址已属于其他机器：',
+  ],
   check_overruled: [
     '{services} 对 {subjects} 的健康检查在 {members} 上失败，在其他节点上通过：{detail}',
     '能访问这些实例的节点故障后，这些实例将从 DNS 中移除。',

@@ -86,9 +86,9 @@ export function HostPage({ host }: { host: string }) {
         </div>
       </PageHeader>
       <div role="status">{value && !refusal && <DrainStatus {...value} />}</div>
-      {rules.map(({ by, until }) => (
+      {rules.map(({ by, until, hasNoEnd }) => (
         <p key={by} class="note above">
-          {texts.keptUntil(shortTime(until), by)}
+          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}
         </p>
       ))}
       <section class="panel">
@@ -111,7 +111,7 @@ interface DrainProps {
 
 function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   const texts = hostTexts()
-  const [keepsOffline, setKeepsOffline] = useState(false)
+  const [keepsOffline, setKeepsOffline] = useState(true)
   const preview = useRiskPreview(() => callRoute('POST /host/impact', { ip: host }))
   return (
     <FormDialog
@@ -125,11 +125,7 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
     >
       <p>{describeDrain(targets)}</p>
       <WarningList warnings={describeRisks(preview)} />
-      <CheckboxField
-        label={detailTexts().keepOffline}
-        checked={keepsOffline}
-        onChange={setKeepsOffline}
-      />
+      <CheckboxField label={texts.keepDrained} checked={keepsOffline} onChange={setKeepsOffline} />
       <p class="field-hint">{texts.restartHint}</p>
     </FormDialog>
   )

@@ -14,7 +14,6 @@ import {
   sendInstanceAction,
   sendKeepOffline,
   sendRemoval,
-  sendNacosDrain,
   isDisabled,
   hasOwnDrain,
   sendReturn,
@@ -31,7 +30,6 @@ import {
 import { detailTexts } from './admin-texts.ts'
 import { describeOverride, ownOverrideOf } from './override-note.tsx'
 import { instanceOwners, withOwnerWarning } from './owners.tsx'
-import { subscriberWarning } from './drain-safety.ts'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
 import { confirmAndSend, sendGuarded } from '../../components/guard.ts'
@@ -95,8 +93,7 @@ export class InstanceActions {
     const request = this.#confirmAndAct(instance, 'drain', preview, texts.drain)
     if (!(await this.#run(request))) return
     const { clearOfCachesAt: clearAt = '' } = await request
-    const isUsed = subscriberWarning(this.#service, instance) !== undefined
-    const text = isUsed || hasRisks(preview) ? texts.drainingDns : texts.draining
+    const text = hasRisks(preview) ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
       () => void this.undrain(instance),
@@ -107,8 +104,10 @@ export class InstanceActions {
   async extendDrain(instance: InstanceJson): Promise<void> {
     // A script or client must still be able to end its own drain, and only that.
     const isManual = instance.drain?.by === 'operator' && instance.drain.owner === undefined
-    if (!isManual || instance.copiedFrom !== undefined) return this.setEnabled(instance, false)
-    const request = sendGuarded((guard) => sendNacosDrain(this.#serviceId, instance, guard))
+    if (!isManual) return this.setEnabled(instance, false)
+    const request = sendGuarded((guard) =>
+      sendInstanceAction(this.#serviceId, instance, 'drain', guard),
+    )
     if (!(await this.#run(request))) return
     toast(serviceTexts().isOffline(formatInstanceEndpoint(instance)))
   }

@@ -26,8 +26,7 @@ export const canaryTexts = defineTexts(
     },
     healthy: (canary: number, others: number) =>
       `The canary has ${plural(canary, 'healthy instance', 'healthy instances')}, and the rest ` +
-      `of the service has ${number(others)}. Open connections do not move, and Nacos clients ` +
-      'move only with dns.nacos_routing=true.',
+      `of the service has ${number(others)}. Open connections do not move.`,
     owned: (owners: string) =>
       `The service file of ${owners} declares this split. Update that file too. Until its split ` +
       'changes, cairn apply keeps your decision.',
@@ -60,7 +59,7 @@ export const canaryTexts = defineTexts(
     },
     healthy: (canary, others) =>
       `灰度有 ${number(canary)} 个健康实例，其余有 ${number(others)} 个。` +
-      '已建立的连接不受影响；Nacos 客户端仅在 dns.nacos_routing=true 时跟随。',
+      '已建立的连接不受影响。',
     owned: (owners) =>
       `${owners} 的服务文件声明了此分流，请同时更新该文件。` +
       '在文件中的分流改变之前，cairn apply 会保留你的决定。',

@@ -22,6 +22,7 @@ export const checkTexts = defineTexts(
       verify: 'Verify the certificate',
       ca: 'CA certificates (PEM)',
       port: 'Check port',
+      all_instances: 'Also check self-registered instances',
       interval: 'Interval',
       timeout: 'Timeout',
       rise: 'Successes until healthy',
@@ -36,8 +37,8 @@ export const checkTexts = defineTexts(
     titleOf: (cluster: string) => `Health check of cluster ${cluster}`,
     isDefault: 'TCP (default)',
     appliesTo:
-      'Applies to persistent instances, and to ephemeral instances with the metadata ' +
-      'health.check=true. Other instances rely on heartbeats.',
+      'A check that you set here runs on all instances, except those with the metadata ' +
+      'health.check=false. The default check skips instances that register themselves.',
     byDefault: (value: string) => `default: ${value}`,
     edit: 'Edit check',
     editOf: (cluster: string) => `Edit check of cluster ${cluster}`,
@@ -86,6 +87,7 @@ export const checkTexts = defineTexts(
       verify: '校验证书',
       ca: 'CA 证书（PEM）',
       port: '检查端口',
+      all_instances: '同时检查自行注册的实例',
       interval: '间隔',
       timeout: '超时',
       rise: '连续成功几次视为健康',
@@ -99,7 +101,9 @@ export const checkTexts = defineTexts(
     title: '健康检查',
     titleOf: (cluster) => `集群 ${cluster} 的健康检查`,
     isDefault: 'TCP（默认）',
-    appliesTo: '适用于持久化实例，以及带有元数据 health.check=true 的临时实例。其他实例依靠心跳。',
+    appliesTo:
+      '在此设置的检查适用于所有实例，带有元数据 health.check=false 的除外。' +
+      '默认检查不适用于自行注册的实例。',
     byDefault: (value) => `默认 ${value}`,
     edit: '编辑检查',
     editOf: (cluster) => `编辑检查：集群 ${cluster}`,

@@ -1,10 +1,10 @@
+import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { useEffect } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
 import { drainTexts } from './note-texts.tsx'
 import type { ServiceWithSubscribers } from './instance-params.ts'
-import { routesNacosClients } from './routing-form.ts'
 
 /**
  * Extra delay before a reload when a drain reaches its next stage, so that the server
@@ -26,13 +26,13 @@ export function isClearOfCaches({ state, reason, drain }: DrainState): boolean {
 
 /**
  * Returns a warning text if Nacos clients may still use a drained instance, or undefined otherwise.
- * Unless subscribers follow the routing, they keep using a drained instance until it is disabled.
+ * That concerns a drain that covers only DNS, unless the service has `nacos_routing=true`.
  */
 export function subscriberWarning(
   { clients, users, metadata }: ServiceWithSubscribers,
   { state }: InstanceJson,
 ): string | undefined {
-  if (state === 'off' || routesNacosClients(metadata)) return undefined
+  if (state === 'off' || metadata[POLICY_KEYS.nacos_routing.key] === 'true') return undefined
   const texts = drainTexts()
   const count = users?.clients.length ?? clients
   if (count > 0) return texts.clientsUse(count)

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
-import { STANDBY_KEY } from '../../../core/registry/routing.ts'
+import { STANDBY_KEY } from '../../../core/registry/instance.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'

@@ -28,7 +28,7 @@ export async function sendInstanceAction(
   guard: ApiParams,
 ): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
   const params = { ...instanceParamsOf(serviceId, instance), ...guard }
-  if (action === 'drain') return callRoute('POST /instance/drain', params)
+  if (action === 'drain') return callRoute('POST /instance/drain', { ...params, nacos: true })
   if (action === 'undrain') return callRoute('DELETE /instance/drain', params)
   await callRoute('POST /instance/override', { ...params, enabled: action === 'on' })
   return {}
@@ -53,15 +53,6 @@ export async function sendRemoval(
     if (error instanceof ApiRequestError && error.status === 404) return undefined
     throw error
   }
-}
-
-export async function sendNacosDrain(
-  serviceId: ServiceIdParams,
-  instance: InstanceId,
-  guard: ApiParams,
-): Promise<void> {
-  const params = { ...instanceParamsOf(serviceId, instance), ...guard }
-  await callRoute('POST /instance/drain', { ...params, nacos: true })
 }
 
 /** Keeps an ephemeral instance offline when its client registers it anew. */

@@ -21,7 +21,7 @@ export interface RoutingForm {
 
 /** Returns true if the Nacos clients of a service with this metadata follow its routing. */
 export function routesNacosClients(metadata: Metadata): boolean {
-  return metadata[POLICY_KEYS.nacos_routing.key] === 'true'
+  return metadata[POLICY_KEYS.nacos_routing.key] !== 'false'
 }
 
 export function toRoutingForm(metadata: Metadata): RoutingForm {

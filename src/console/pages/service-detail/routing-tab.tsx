@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
-import { STANDBY_KEY } from '../../../core/registry/routing.ts'
+import { STANDBY_KEY } from '../../../core/registry/instance.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'

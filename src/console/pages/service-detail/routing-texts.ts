@@ -3,8 +3,7 @@ import { defineTexts, number } from '../../i18n.ts'
 export const routingTexts = defineTexts(
   {
     rules: 'Routing rules',
-    dnsOnly:
-      'Routing affects only DNS. For Nacos clients, add the metadata dns.nacos_routing=true.',
+    dnsOnly: 'Routing affects only DNS, because the service has dns.nacos_routing=false.',
     dnsAndNacos: 'Routing affects DNS and the instance lists of Nacos clients.',
     edit: 'Edit routing',
     startCanary: 'Start a canary',
@@ -64,7 +63,7 @@ export const routingTexts = defineTexts(
   },
   {
     rules: '路由规则',
-    dnsOnly: '路由只影响 DNS。如需对 Nacos 客户端生效，请添加元数据 dns.nacos_routing=true。',
+    dnsOnly: '路由只影响 DNS，因为该服务设置了 dns.nacos_routing=false。',
     dnsAndNacos: '路由同时影响 DNS 和 Nacos 客户端的实例列表。',
     edit: '编辑路由',
     startCanary: '开始灰度',

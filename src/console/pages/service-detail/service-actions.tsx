@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { STANDBY_KEY } from '../../../core/registry/routing.ts'
+import { STANDBY_KEY } from '../../../core/registry/instance.ts'
 import { callRoute, isStaleWrite } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'

@@ -24,8 +24,8 @@ import {
   putOwnServer,
   type DnsMember,
 } from './members.ts'
-import { hasSameRouting, type Instance } from '../../registry/instance.ts'
-import { isStandby, type Selector } from '../../registry/routing.ts'
+import { hasSameRouting, type Instance, isStandby, IPV6_KEY } from '../../registry/instance.ts'
+import { type Selector } from '../../registry/routing.ts'
 import { protocolToken } from './record-targets.ts'
 import { ShardedMap } from './sharded-map.ts'
 import { createRestrictedView, DnsView, type DnsViewDeps } from './view.ts'
@@ -34,7 +34,6 @@ import { TableWriter } from './table-writer.ts'
 import type { ZoneImage } from './zone-image.ts'
 import { serviceRoutingOf } from '../../routing/imported-routes.ts'
 import { VERDICT_KEY } from '../../routing/source-verdict.ts'
-import { IPV6_KEY } from '../../registry/instance.ts'
 
 export interface ZoneTableSettings extends AnswerPolicy, NamingOptions {
   /**

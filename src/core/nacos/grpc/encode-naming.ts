@@ -1,7 +1,7 @@
 import type { Millis } from '../../../kernel/brand.ts'
 import { pageOfNames } from '../../registry/select.ts'
 import type { Namespace, RegistryService } from '../../registry/state.ts'
-import { encodeClientHosts } from '../client-list.ts'
+import { encodeClientHosts, listVariantOf } from '../client-list.ts'
 import { jsonString } from '../json.ts'
 import { memoizeList, memoizeShortList, type EncodedList, type ListParts } from '../list-cache.ts'
 import type { InstanceListQuery, ServicePageQuery } from '../parse-service.ts'
@@ -55,7 +55,8 @@ export function encodeQueriedServiceInfo(
   at: Millis,
 ): ListParts {
   const isFiltered = query.healthyOnly || query.clustersText !== '' || query.isForBridge === true
-  if (service === undefined || isFiltered) return encodeServiceInfoParts(service, query, at)
+  if (service === undefined || isFiltered || query.hasOlderMember === true)
+    return encodeServiceInfoParts(service, query, at)
   return stampList(
     memoizeShortList(service, () => cachedList(service, query)),
     at,
@@ -63,7 +64,7 @@ export function encodeQueriedServiceInfo(
 }
 
 function cachedList(service: RegistryService, query: InstanceListQuery): EncodedList {
-  const flags = `${query.healthyOnly ? 'h' : 'a'}${query.isForBridge ? 'b' : 'c'}`
+  const flags = `${query.healthyOnly ? 'h' : 'a'}${listVariantOf(service, query)}`
   const variant = `grpc ${flags}${query.clustersText}`
   return memoizeList(service, variant, () => {
     const { hosts, isProtectedNow } = encodeClientHosts(service, query, 'grpc')

@@ -1,5 +1,5 @@
 /** The problems of services that the status of a name does not show. */
-import { formatScopedCommand } from '../../../kernel/command-line.ts'
+import { formatCommand, formatScopedCommand } from '../../../kernel/command-line.ts'
 import { listNames } from '../list-names.ts'
 import type { ProblemTable } from './problem-kind.ts'
 
@@ -19,6 +19,7 @@ interface OfService {
 /** The further facts that each problem's wording needs. */
 export interface ServiceProblemFacts {
   readonly host_down: OfService & { readonly isAnyDown: boolean }
+  readonly host_still_drained: OfService
   readonly monitor_rejected: OfService
   readonly monitor_blocked: OfService
   readonly instances_unchecked: OfService
@@ -43,6 +44,26 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       message: `Host ${subject} has no healthy instance left, which affects ${detail} services.`,
       advice: 'Check the host and its network. To see how an instance failed',
       command: formatScopedCommand('history', ref),
+    }),
+  },
+  host_still_drained: {
+    severity: 'warning',
+    meaning:
+      'An instance has registered on a [drained host](drains.md#host-rules), and is still ' +
+      'drained a day later.',
+    effect: 'The instance gets no traffic, although a new machine may have got the address.',
+    alert: {
+      name: 'CairnHostStillDrained',
+      for: '5m',
+      severity: 'warning',
+      summary: '{service} has been running on the drained host {subject} for a day.',
+    },
+    describe: ({ ref, subject }) => ({
+      message: `${ref.name} has registered on the drained host ${subject} more than a day ago.`,
+      advice:
+        'If the maintenance goes on, drain the host again. If it is over, or another machine has ' +
+        'the address',
+      command: formatCommand('host undrain', [subject]),
     }),
   },
   monitor_rejected: {

@@ -12,6 +12,7 @@ const TLS = ['server_name', 'ca', 'verify'] as const
 /** The `Checker` properties that this version knows, other than `type`. */
 export const CHECKER_FIELDS: ReadonlySet<string> = new Set([
   'expected',
+  'defaultsToAll',
   ...Object.values(CHECK_OPTIONS).map(({ field }) => field),
 ])
 
@@ -20,6 +21,8 @@ export interface CheckInput {
   readonly checker: Checker
   /** False if the client omitted the password, so that the stored one may be kept. */
   readonly hasPassword: boolean
+  /** True if the check comes with one instance's registration, and must not start on others. */
+  readonly keepsScope?: boolean
 }
 
 /** Parses a check. Throws `invalid_argument` for an unknown or invalid option, and names it. */

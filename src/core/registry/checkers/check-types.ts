@@ -60,7 +60,14 @@ export const CHECK_TYPES = {
 } as const
 
 /** The options of every type except `NONE`. */
-export const COMMON_OPTIONS = ['interval', 'timeout', 'rise', 'fall', 'port'] as const
+export const COMMON_OPTIONS = [
+  'interval',
+  'timeout',
+  'rise',
+  'fall',
+  'port',
+  'all_instances',
+] as const
 
 export type CheckerType = keyof typeof CHECK_TYPES
 

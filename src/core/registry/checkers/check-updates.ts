@@ -10,7 +10,7 @@ import {
 import type { ClusterName } from '../ids.ts'
 import type { ServiceSettings } from '../state.ts'
 import { CHECKER_FIELDS, type CheckInput } from './check-json.ts'
-import { isSameChecker, nacosTypeOf, passwordOf, type Checker } from './checker.ts'
+import { coversAll, isSameChecker, nacosTypeOf, passwordOf, type Checker } from './checker.ts'
 import { loadChecker } from './stored-checker.ts'
 
 // How a write through Cairn's or Nacos' API changes the health checks of a service.
@@ -33,7 +33,7 @@ export function setCheck(
   input: CheckInput | undefined,
 ): CheckChange {
   const existing = cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
-  const checker = input && replaceChecker(input, existing)
+  const checker = input && withScope(replaceChecker(input, existing), existing, input)
   const result = { checker, isPasswordChanged: passwordOf(checker) !== passwordOf(existing) }
   if (isSameChecker(checker, existing)) return { ...result, settings: before }
   if (cluster === undefined) return { ...result, settings: { ...before, check: checker } }
@@ -49,6 +49,25 @@ function replaceChecker({ checker, hasPassword }: CheckInput, existing?: Checker
   const ofNewerVersion = Object.entries(existing).filter(([name]) => !CHECKER_FIELDS.has(name))
   const password = hasPassword ? {} : keptPassword(checker, existing)
   return loadChecker({ ...Object.fromEntries(ofNewerVersion), ...checker, ...password })
+}
+
+/**
+ * Decides on which instances a check runs. The cases, in the order in which they are tested:
+ *
+ * - A check whose value is the stored one stays as it is, so that an unchanged file has no effect.
+ * - A registration's check runs on other instances only if the check that it replaces did.
+ * - Any other check runs on all instances, unless its option `all_instances` says otherwise.
+ */
+function withScope(given: Checker, existing: Checker | undefined, input: CheckInput): Checker {
+  if (given.type === 'NONE') return given
+  const keepsScope = input.keepsScope === true && given.allInstances === undefined
+  const { defaultsToAll: _, ...stored } = existing ?? given
+  const { allInstances } = stored
+  const checker = keepsScope && allInstances !== undefined ? { ...given, allInstances } : given
+  if (existing !== undefined && isSameChecker(checker, stored)) return existing
+  const wasOnAll = existing !== undefined && coversAll(existing)
+  if (keepsScope && !wasOnAll) return { ...checker, allInstances: false }
+  return { ...checker, defaultsToAll: true }
 }
 
 /**

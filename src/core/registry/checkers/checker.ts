@@ -25,6 +25,8 @@ interface CheckerFields extends TlsOptions {
   readonly fall?: number
   /** The port to check. It takes precedence over the cluster's check port. */
   readonly port?: Port
+  /** Whether the check also runs on instances that register themselves. See `coversAll`. */
+  readonly allInstances?: boolean
   /** The request path, including any query string. It is empty or starts with a slash. */
   readonly path: string
   readonly headers: readonly (readonly [name: string, value: string])[]
@@ -57,17 +59,30 @@ interface RenamedOptions {
   readonly server_name: 'serverName'
   readonly query: 'command'
   readonly max_lag: 'maxLagMs'
+  readonly all_instances: 'allInstances'
 }
 
 type FieldOf<Option> = Option extends keyof RenamedOptions ? RenamedOptions[Option] : Option
 
+interface DefaultScope {
+  /**
+   * The default of `allInstances`. A check gets it when a file, a command or the console gives the
+   * check a new value. One from Nacos' API or from an earlier release lacks it, because it may have
+   * been set for a service with instances that Cairn cannot reach.
+   */
+  readonly defaultsToAll?: true
+}
+
 /** The health check settings of a service or of one of its clusters. */
 export type Checker<Type extends CheckerType = CheckerType> = {
-  readonly [Name in Type]: { readonly type: Name } & Pick<
-    CheckerFields,
-    FieldOf<OptionName<Name>> & CheckerField
-  >
+  readonly [Name in Type]: { readonly type: Name } & DefaultScope &
+    Pick<CheckerFields, FieldOf<OptionName<Name>> & CheckerField>
 }[Type]
+
+/** Returns true if a check also runs on the ephemeral instances that have not asked for it. */
+export function coversAll({ allInstances, defaultsToAll }: Checker): boolean {
+  return allInstances ?? defaultsToAll === true
+}
 
 /** Returns true if an HTTP status indicates a healthy instance. */
 export function isExpectedStatus(checker: Checker<'HTTP' | 'HTTPS'>, status: number): boolean {

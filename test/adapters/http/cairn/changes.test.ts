@@ -41,7 +41,7 @@ test.each(['true', 'false'])(
     const [last] = await changesOf(fixture)
     expect(last).toEqual({
       id: expect.any(String) as string,
-      at: '2026-11-20T00:00:00.100Z',
+      at: new Date(fixture.clock.wall()).toISOString(),
       subject: 'instance',
       what: 'left',
       namespace: 'public',

@@ -17,9 +17,16 @@ async function phaseOf(fixture: HttpFixture): Promise<unknown> {
   return (instances as readonly { reason: string }[])[0]?.reason
 }
 
-test('a drain reports when the instance leaves DNS answers and caches', async () => {
+test('a drain takes an instance out of DNS and lists at once, and is called a drain', async () => {
   await using fixture = await withInstance()
-  expect(await fixture.json(`POST ${DRAIN}?${WHO}`)).toMatchObject({
+  expect(await fixture.json(`POST ${DRAIN}?${WHO}`)).toMatchObject({ nacos: true })
+  expect(await phaseOf(fixture)).toBe('drained')
+  expect(await fixture.hosts('serviceName=orders')).toBe('')
+})
+
+test('a drain from DNS reports when the instance leaves answers and caches', async () => {
+  await using fixture = await withInstance()
+  expect(await fixture.json(`POST ${DRAIN}?${WHO}&nacos=false`)).toMatchObject({
     risks: [{ kind: 'no_healthy_instance', name: 'orders.nacos' }],
     namespace: 'public',
     service: 'DEFAULT_GROUP@@orders',

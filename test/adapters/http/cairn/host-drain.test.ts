@@ -1,3 +1,4 @@
+import { MemoryStore } from '../../../engine/memory-store.ts'
 import { expect, test, vi } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
@@ -23,7 +24,8 @@ test.for([
     const id = `serviceName=a&ip=127.0.0.1&port=1&ephemeral=${ephemeral}`
     const metadata = JSON.stringify(drainer === 'client' ? { 'dns.drain': 'true' } : { v: '1' })
     await fixture.text(`POST ${API}`, `${id}&metadata=${metadata}`)
-    if (drainer === 'script') await fixture.text('POST /cairn/v1/instance/drain', `${id}&owner=ci`)
+    if (drainer === 'script')
+      await fixture.text('POST /cairn/v1/instance/drain', `${id}&owner=ci&nacos=false`)
     const host = async (): Promise<unknown> =>
       JSON.parse(await fixture.text('GET /cairn/v1/host?ip=127.0.0.1'))
     const before = await host()
@@ -51,12 +53,12 @@ const STEPS: Readonly<Record<string, string>> = {
   disable: `PUT ${API}/partial?${ID}&enabled=false`,
   enable: `PUT ${API}/partial?${ID}&enabled=true`,
   weigh: `POST /cairn/v1/instance/override?${ID}&weight=2&scope=address`,
-  host: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1',
-  keep: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1&keep=true',
+  host: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1&keep=false',
+  keep: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1',
   endHost: `DELETE /cairn/v1/host/drain?${ID}`,
-  dns: `POST /cairn/v1/instance/drain?${ID}`,
-  nacos: `POST /cairn/v1/instance/drain?${ID}&nacos=true`,
-  script: `POST /cairn/v1/instance/drain?${ID}&nacos=true&owner=ci`,
+  dns: `POST /cairn/v1/instance/drain?${ID}&nacos=false`,
+  nacos: `POST /cairn/v1/instance/drain?${ID}`,
+  script: `POST /cairn/v1/instance/drain?${ID}&owner=ci`,
   end: `DELETE /cairn/v1/instance/drain?${ID}`,
   endScript: `DELETE /cairn/v1/instance/drain?${ID}&owner=ci`,
 }
@@ -136,7 +138,7 @@ test.for([
   ])
 })
 
-test('without a quorum, a host drain ends with a warning that --keep may remain', async () => {
+test('without a quorum, a host drain ends with a warning that its rule may remain', async () => {
   await using fixture = new HttpFixture()
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const undrain = async (): Promise<string> => {
@@ -153,13 +155,23 @@ test('without a quorum, a host drain ends with a warning that --keep may remain'
     return text
   }
   await play(fixture, 'start host')
-  expect(await undrain()).not.toContain('--keep')
+  expect(await undrain()).not.toContain('may still')
   await play(fixture, 'host')
   vi.spyOn(fixture.member.durable as StoreClient, 'afterSync').mockRejectedValue(
     new CairnError('unavailable', 'no quorum'),
   )
-  expect(await undrain()).toMatch(/^undrained a .*--keep may remain/s)
+  expect(await undrain()).toMatch(/^undrained a .*may still be drained/s)
   expect(await play(fixture, 'start')).toMatchObject({ state: 'well' })
   fixture.canSave = false
-  expect(await undrain()).toContain('--keep may remain')
+  expect(await undrain()).toContain('may still be drained')
+})
+
+test('without a quorum, a host drain drains what it can, and fails', async () => {
+  const store = new MemoryStore()
+  await using fixture = new HttpFixture({}, store)
+  await play(fixture, 'start')
+  vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'no quorum'))
+  const reply = await fixture.text(STEPS['keep'] ?? '')
+  expect(reply).toMatch(/^503 .*drained 1 of .* will not outlast a restart/)
+  expect(await play(fixture, 'start')).toMatchObject({ isHostDrained: true })
 })

@@ -115,7 +115,7 @@ describe('POST /service/check/test', () => {
   test('tests the instances that the check would apply to, and changes nothing', async () => {
     await using fixture = new Fixture()
     for (const ip of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) await fixture.add(ip)
-    await fixture.add('10.0.0.4', '&ephemeral=true')
+    await fixture.add('10.0.0.4', '&ephemeral=true&metadata=health.check=false')
     await fixture.add('10.0.0.5', '&clusterName=east')
     await fixture.text(
       `PUT ${SERVICE}/check?serviceName=db&clusterName=east`,

@@ -64,11 +64,13 @@ test('an instance without heartbeats shows its last heartbeat and removal times'
   expect(await instancesOf(fixture)).toEqual([])
 })
 
-test('a drain shows both deadlines, then becomes safe to stop', async () => {
+test('a drain from DNS shows both deadlines, then becomes safe to stop', async () => {
   await using fixture = new HttpFixture()
   await register(fixture, 'ip=10.0.0.7&ephemeral=false')
   await register(fixture, 'ip=10.0.0.8&ephemeral=false')
-  await fixture.text('POST /cairn/v1/instance/drain?serviceName=orders&ip=10.0.0.7&port=80')
+  await fixture.text(
+    'POST /cairn/v1/instance/drain?serviceName=orders&ip=10.0.0.7&port=80&nacos=false',
+  )
   const drain = {
     by: 'operator',
     outAt: '2026-11-20T00:00:00.000Z',

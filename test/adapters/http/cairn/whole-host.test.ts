@@ -93,7 +93,7 @@ test('a host without instances needs --allow-empty, and is then listed', async (
   expect(await host('drain', 'keep')).toContain('no changes')
   expect(await host('list')).toMatch(/127\.0\.0\.7\s+drained/)
   expect(await host('show')).toContain('new instances are drained until')
-  expect(await host('undrain')).toBe(`ended --keep for ${IP}\n`)
+  expect(await host('undrain')).toBe(`instances that register on ${IP} get traffic again\n`)
   expect(await host('list')).toContain('no hosts found')
 })
 
@@ -121,8 +121,8 @@ test('piped output has one line for each instance, even a disabled or stopped on
   await http.text(`${REGISTER}&serviceName=a&port=1`)
   await http.text(`${REGISTER}&serviceName=a&port=2&enabled=false`)
   const both = `drained a ${IP}:1\ndrained a ${IP}:2\n`
-  expect(await host('drain')).toBe(both)
-  expect(await host('drain', 'keep')).toContain(both)
+  const rule = `instances that register on ${IP} are drained until cairn host undrain\n`
+  expect(await host('drain')).toBe(both + rule)
   await http.text(`DELETE /nacos/v1/ns/instance?ip=${IP}&serviceName=a&port=1`)
   expect(await host('show')).toContain('drained, not registered')
   expect(await host('undrain')).toContain(`undrained a ${IP}:1\n`)

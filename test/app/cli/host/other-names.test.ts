@@ -61,7 +61,9 @@ test('a drain names the instances that list its host by name, and --wait fails',
 test('the drain of a name reports its addresses, and so does an unlisted address', async () => {
   await using http = new HttpFixture()
   const drain = await serve(http, { web: 'fd00::1 10.0.0.2', api: 'web01.lan web02.lan' })
-  expect(await drain('10.0.0.1')).toMatch(/cairn host drain web01.lan\n=> .*10.0.0.1/)
+  expect(await drain('10.0.0.1')).toMatch(
+    /cairn host drain web01.lan\n.*--allow-empty\n=> .*10.0.0.1/,
+  )
   expect(await drain('web01.lan', 'wait')).toMatch(/=> web \[fd00::1\]:80 is not drained/)
 })
 
@@ -108,7 +110,7 @@ test('--wait fails for an instance under another name that is still leaving DNS'
   const drain = await serve(http, { web: '10.0.0.1 10.0.0.2', api: 'web01.lan web02.lan' })
   await drain('10.0.0.1')
   http.clock.pass(5_000)
-  await http.text('POST /cairn/v1/instance/drain?serviceName=api&ip=web01.lan&port=80')
+  await http.text('POST /cairn/v1/instance/drain?serviceName=api&ip=web01.lan&port=80&nacos=false')
   expect(await drain('10.0.0.1', 'wait')).toMatch(/=> api web01.lan:80 is not drained with its/)
 })
 

@@ -57,7 +57,7 @@ test('instance delete warns that a connected client holds the instance, and succ
     'deregistered orders 10.0.0.7:80 (persistent, cluster DEFAULT)\n' +
       'note: orders 10.0.0.7:80 is still registered (ephemeral, cluster DEFAULT)\n' +
       'note: warning: a connected gRPC client holds the instance, so it stays until that client stops.\n' +
-      'To take it out of traffic: cairn instance drain orders 10.0.0.7:80 --nacos\n',
+      'To take it out of traffic: cairn instance drain orders 10.0.0.7:80\n',
   )
   fixture.member.connections.close(connection)
   expect(await deregister('10.0.0.7:80')).toBe(
@@ -78,6 +78,6 @@ test('the commands that deregister offers name the same instance', async () => {
   await fixture.text(`${REGISTER}&ip=fd00::7&groupName=shop&clusterName=west`)
   const output = await deregister('[fd00::7]:80', { group: 'shop', cluster: 'east' })
   expect(output).toContain(
-    "cairn instance drain orders '[fd00::7]:80' --group shop --cluster east --nacos\n",
+    "cairn instance drain orders '[fd00::7]:80' --group shop --cluster east\n",
   )
 })

@@ -62,7 +62,7 @@ test('register says that a declared check does not run, and --use-check runs it'
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const register = 'register cart 127.0.0.2:9'
   expect(await cairn(url, register)).not.toContain('does not run')
-  await cairn(url, 'service set cart check=http:/livez')
+  await cairn(url, 'service set cart check=http:/livez,all_instances=false')
   const skipped = await cairn(url, register, {}, async () => {
     expect(await cairn(url, 'why cart')).toContain('Check of 127.0.0.2 does not run')
   })
@@ -79,7 +79,7 @@ test('the lists of instances note a check that does not run', async () => {
   const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
   const instance = 'serviceName=cart&ip=127.0.0.2&port=9&healthy=false'
   await fetch(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
-  await cairn(url, 'service set cart check=http:/livez')
+  await cairn(url, 'service set cart check=http:/livez,all_instances=false')
   const row = /127\.0\.0\.2:9 .*check does not run/
   expect(await cairn(url, 'instance list', { unhealthy: 'true' })).toMatch(row)
   expect(await cairn(url, 'instance list cart')).toMatch(row)

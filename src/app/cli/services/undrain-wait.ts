@@ -1,0 +1,49 @@
+import { UNDRAIN_TIMEOUT } from '../define-command.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { AwaitedJson } from '../../../api/services.ts'
+import { CairnError } from '../../../kernel/errors.ts'
+import type { ClientCommandContext } from '../command-types.ts'
+import { parseTimeout } from '../config/usage.ts'
+import { sanitizeForTerminal } from '../format-output.ts'
+
+/** Each request runs the instances' checks, which count only once per second. */
+const POLL_MS = 1_000
+
+/** Returns the limit of `undrain --wait` in milliseconds. */
+export function parseUndrainTimeout(text: string = UNDRAIN_TIMEOUT): number {
+  const timeoutMs = parseTimeout(text)
+  if (typeof timeoutMs === 'string') throw new CairnError('invalid_argument', timeoutMs)
+  return timeoutMs
+}
+
+/**
+ * Repeats a request with `ifReady=true` until the server awaits no service, or the time is up.
+ * Returns a sentence for each service that is not back.
+ */
+export async function undrainWhenReady(
+  { writeStderr }: ClientCommandContext,
+  timeoutMs: number,
+  send: () => Promise<readonly Pick<AwaitedJson, 'name' | 'reason'>[] | undefined>,
+): Promise<readonly string[]> {
+  const deadline = performance.now() + timeoutMs
+  const printed = new Set<string>()
+  for (;;) {
+    const awaited = await send()
+    if (awaited === undefined)
+      throw new CairnError('conflict', 'the drain has ended, but this server is too old for --wait')
+    const lines = awaited.map(({ name, reason }) => sanitizeForTerminal(`${name}: ${reason}`))
+    const leftMs = deadline - performance.now()
+    if (lines.length === 0 || leftMs <= 0) return lines
+    for (const line of lines) {
+      if (!printed.has(line)) writeStderr(`waiting for ${line}\n`)
+      printed.add(line)
+    }
+    await sleep(Math.min(POLL_MS, leftMs))
+  }
+}
+
+export function notBackError(awaited: readonly string[], timeoutMs: number): CairnError {
+  const problem = `not back after ${Math.round(timeoutMs / 1_000)} s: ${awaited.join('; ')}`
+  const advice = 'What is not back keeps its drain. To end that anyway, omit --wait.'
+  return new CairnError('conflict', `${problem}\n${advice}`)
+}

@@ -1,0 +1,102 @@
+import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
+import type { Finding } from '../../core/health/opinions.ts'
+import { describeFailure } from '../../core/registry/check-failures.ts'
+import type { InstanceKey } from '../../core/registry/ids.ts'
+import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import type { CheckTrials } from '../health/check-trials.ts'
+import type { Registry } from '../registry/registry.ts'
+
+/** One run of trials starts checks for a second. This bounds the wait for a host's thousands. */
+const RUNS_MAX = 5
+
+export interface InstanceTarget {
+  readonly ref: ServiceRef
+  readonly key: InstanceKey
+}
+
+interface Deps {
+  readonly registry: Pick<Registry, 'snapshot' | 'find'>
+  readonly trials: Pick<CheckTrials, 'run' | 'hurry' | 'distrust'>
+}
+
+/**
+ * Checks instances that are about to return to traffic. Their health proves nothing: a program that
+ * has restarted a moment ago has not failed enough checks yet, or has registered as healthy.
+ *
+ * One failed check makes such an instance unhealthy, on every member, before its drain ends. That
+ * costs nothing while it has no traffic. From there on the usual rules apply, so fail-open covers
+ * it, and it is back when it has passed enough checks.
+ */
+export class ReturnChecks {
+  readonly #deps: Deps
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+  }
+
+  /** Returns why each target is not ready for traffic. A target that is ready has no entry. */
+  async run<Target extends InstanceTarget>(
+    targets: readonly Target[],
+  ): Promise<ReadonlyMap<Target, string>> {
+    const { trials } = this.#deps
+    const checks = new Map<Target, HealthCheck>()
+    for (const target of targets) {
+      const check = this.#checkOf(target)
+      if (check !== undefined) checks.set(target, check)
+    }
+    const findings = await this.#find(checks)
+    const failures = Array.from(findings).filter(([, finding]) => hasFailed(finding))
+    await trials.distrust(failures.map(([{ ref, key }, { error }]) => ({ ref, key, error })))
+
+    const obstacles = new Map<Target, string>()
+    for (const target of targets) {
+      const obstacle = this.#findObstacle(target, checks.has(target), findings.get(target))
+      if (obstacle === undefined) continue
+      obstacles.set(target, obstacle)
+      trials.hurry(target.ref, [target.key])
+    }
+    return obstacles
+  }
+
+  /** Every member checks a database once per second anyway, and only its role says if it works. */
+  #checkOf({ ref, key }: InstanceTarget): HealthCheck | undefined {
+    const service = findService(this.#deps.registry.snapshot, ref)
+    const instance = service?.instances.get(key)
+    const check = service && instance && healthCheckOf(instance, service.settings)
+    return check?.reportsRole === true ? undefined : check
+  }
+
+  async #find<Target>(checks: ReadonlyMap<Target, HealthCheck>): Promise<Map<Target, Finding>> {
+    const findings = new Map<Target, Finding>()
+    for (let run = 0; run < RUNS_MAX && findings.size < checks.size; run++) {
+      const open = Array.from(checks).filter(([target]) => !findings.has(target))
+      await this.#deps.trials.run(
+        open.map(([, check]) => check),
+        (index, finding) => {
+          const [target] = open[index] ?? []
+          if (target !== undefined) findings.set(target, finding)
+        },
+      )
+    }
+    return findings
+  }
+
+  #findObstacle(
+    { ref, key }: InstanceTarget,
+    hasCheck: boolean,
+    finding: Finding | undefined,
+  ): string | undefined {
+    const instance = this.#deps.registry.find(ref, key)
+    if (instance === undefined) return NOT_REGISTERED
+    if (finding !== undefined && hasFailed(finding))
+      return `its check fails: ${describeFailure(finding.error) ?? finding.error}`
+    if (hasCheck && finding === undefined) return 'Cairn was too busy to check it'
+    return instance.healthy ? undefined : 'it is not healthy yet'
+  }
+}
+
+export const NOT_REGISTERED = 'it is not registered'
+
+function hasFailed({ outcome }: Finding): boolean {
+  return outcome === 'failed' || outcome === 'silent'
+}

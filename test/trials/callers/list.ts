@@ -8,7 +8,7 @@ import { recipe } from '../../support/recipe.ts'
 import { MAIN } from '../../support/server.ts'
 import { DUBBO, DUBBO_JARS } from '../nacos/applications/dubbo.ts'
 import { buildSpringArguments, SPRING } from '../nacos/applications/spring.ts'
-import { CACHE, java, shell, type Packages } from '../nacos/clients/list.ts'
+import { CACHE, java, PYTHON_3_CLIENT, shell, type Packages } from '../nacos/clients/list.ts'
 
 export interface CallingProgram {
   readonly name: string
@@ -35,6 +35,7 @@ const JAVA_VERSIONS = ['1.4.8', '3.2.1']
 const NO_DELAY = '-Dsun.net.httpserver.nodelay=true'
 const LOCATOR = join(import.meta.dirname, 'Locator.java')
 const JAVA_CALLER = join(import.meta.dirname, '../nacos/applications/Caller.java')
+const PYTHON_CALLER = join(import.meta.dirname, 'caller.py')
 const GO_SOURCE = join(import.meta.dirname, '../nacos/clients/go/caller/main.go')
 const LOCATOR_CLASSES = `${CACHE}locator-${crc32(readFileSync(LOCATOR))}`
 const GO_CALLER = `${CACHE}go-caller-${crc32(readFileSync(GO_SOURCE))}`
@@ -42,6 +43,7 @@ const NEW_NGINX = `${CACHE}nginx-1.31`
 
 export const PACKAGES: readonly Packages[] = [
   ...JAVA_VERSIONS.map(java),
+  PYTHON_3_CLIENT,
   SPRING,
   DUBBO,
   {
@@ -138,6 +140,11 @@ export const CALLERS: readonly CallingProgram[] = [
   { ...proxyCaller('Caddy', CADDY), needsCairn: true },
   ...JAVA_VERSIONS.map(javaCaller),
   { name: 'Go', command: (port) => [GO_CALLER, String(port)], usesNacos: true },
+  {
+    name: 'Python',
+    command: (port) => [`${PYTHON_3_CLIENT.needs}/bin/python3`, PYTHON_CALLER, String(port)],
+    usesNacos: true,
+  },
   { name: 'Node', pickHost: async (nacos) => (await nacos.pick('orders')).ip, usesNacos: true },
   springCaller('Spring, Nacos balancer', { 'spring.cloud.loadbalancer.nacos.enabled': 'true' }),
   { ...springCaller('Spring, default', {}), ignoresWeights: true },

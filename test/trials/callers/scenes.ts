@@ -1,4 +1,5 @@
 // The operator's actions and the failures. All callers go through each scene together.
+import { execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printRow, recordFailure } from '../nacos/client.ts'
 import { DELAY_MS, type CallingProgram } from './list.ts'
@@ -10,6 +11,8 @@ const EVEN = { requests: 200, tolerance: 15 }
 const EXCLUSIVE = { requests: 200, tolerance: 0 }
 /** The time within which Cairn closes a silent connection. */
 const SILENCE_MS = 30_000
+/** The time within which Cairn knows the roles of databases. */
+const ROLES_MS = 5_000
 const OUTAGE_MS = 60_000
 /** After failed polls, Java 1.x waits up to a minute before it polls and subscribes again. */
 const RECOVERY_MS = 60_000
@@ -29,9 +32,9 @@ export class Scenes {
     const site = this.#site
     printRow(['Scene', ...this.#callers.map(({ name }) => name)])
     await site.operate(`instance set SERVICE ${SECOND}:PORT --metadata track=canary`)
-    await site.operate('service set SERVICE split=track=canary:0')
-    await this.#expectShare('Canary at 0%, key off', ({ usesNacos }) => (usesNacos ? 50 : 0))
-    await site.operate('service set SERVICE nacos_routing=true split=track=canary:10')
+    await site.operate('service set SERVICE nacos_routing=false split=track=canary:0')
+    await this.#expectShare('Canary at 0%, opted out', ({ usesNacos }) => (usesNacos ? 50 : 0))
+    await site.operate('service set SERVICE nacos_routing= split=track=canary:10')
     await this.#expectShare('Canary at 10%', ({ ignoresWeights }) => (ignoresWeights ? 50 : 10))
     await site.operate('canary rollback SERVICE')
     await this.#expectUnused('Canary at 0%', SECOND)
@@ -42,6 +45,7 @@ export class Scenes {
     await site.operate(`instance drain SERVICE ${SECOND}:PORT`)
     await this.#expectUnused('Second is drained', SECOND)
     await site.operate(`instance undrain SERVICE ${SECOND}:PORT`)
+    await this.#playFailover()
     await site.operate(`instance set SERVICE ${SECOND}:PORT --weight 3`)
     await this.#expectShare('Weights 1:3', ({ ignoresWeights }) => (ignoresWeights ? 50 : 75))
     await this.#playOutage()
@@ -52,10 +56,25 @@ export class Scenes {
     await this.#playHostDrains()
   }
 
-  /** Go ignores an empty list. Dubbo and the proxies have their own rules for a last instance. */
+  async #playFailover(): Promise<void> {
+    const site = this.#site
+    const primary = await site.startDatabase(SECOND)
+    const replica = await site.startDatabase(FIRST, '--replicaof', SECOND, '6379')
+    await site.operate('service set SERVICE check=redis,port=6379')
+    await site.operate('service set SERVICE route=role=primary')
+    await sleep(ROLES_MS)
+    await this.#expectUnused('Second is the primary', FIRST)
+    primary.stop('SIGKILL')
+    execFileSync('redis-cli', ['-h', FIRST, 'replicaof', 'no', 'one'])
+    await sleep(ROLES_MS)
+    await this.#expectUnused('Failover to the first', SECOND)
+    await site.operate('service set SERVICE route= check=')
+    replica.stop('SIGKILL')
+  }
+
+  /** Go and Python ignore an empty list. Dubbo and proxies have their own rules for that. */
   async #playHostDrains(): Promise<void> {
-    for (const ip of [FIRST, SECOND])
-      await this.#site.operate(`host drain ${ip} --keep --allow-empty`)
+    for (const ip of [FIRST, SECOND]) await this.#site.operate(`host drain ${ip} --allow-empty`)
     await sleep(DELAY_MS)
     await this.#printScene('Both hosts are drained', async (caller) => {
       if (!caller.usesNacos || caller.name.startsWith('Dubbo')) return 'not checked'

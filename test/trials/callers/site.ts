@@ -1,4 +1,5 @@
 // A server, two providers and the callers. They end with the namespaces that run.ts creates.
+import { execFileSync } from 'node:child_process'
 import assert from 'node:assert/strict'
 import { mkdtempSync } from 'node:fs'
 import { Agent, get, type IncomingMessage } from 'node:http'
@@ -12,7 +13,11 @@ import { dubboCommand, type CallingProgram } from './list.ts'
 export const FIRST = '10.9.0.1'
 export const SECOND = '10.9.0.2'
 
-const FLAGS = ['--http.port=8848', '--dns.port=53']
+export const SERVER_FLAGS: readonly string[] = [
+  '--http.port=8848',
+  '--dns.port=53',
+  '--health.checks',
+]
 const FIRST_CALLER_PORT = 7_000
 const REQUEST_TIMEOUT_MS = 15_000
 const HTTP_SERVICES = { orders: 8_080 }
@@ -43,8 +48,13 @@ export class CallerSite {
     this.#hasDubbo = callers.some(({ name }) => name.startsWith('Dubbo'))
   }
 
-  static async start(callers: readonly CallingProgram[], folder: string): Promise<CallerSite> {
-    const site = new CallerSite(await TestServer.start({ flags: FLAGS }, folder), callers)
+  static async start(
+    callers: readonly CallingProgram[],
+    folder: string,
+    running?: TestServer,
+  ): Promise<CallerSite> {
+    const server = running ?? (await TestServer.start({ flags: SERVER_FLAGS }, folder))
+    const site = new CallerSite(server, callers)
     await Promise.all([FIRST, SECOND].map((ip) => site.#startProviders(ip)))
     for (const [i, { command }] of callers.entries()) {
       if (command !== undefined) site.#launch((home) => command(FIRST_CALLER_PORT + i, home))
@@ -84,6 +94,15 @@ export class CallerSite {
     await Promise.all(runs)
   }
 
+  /** Starts a Redis beside a provider, whose role then stands for that of the provider. */
+  async startDatabase(ip: string, ...options: readonly string[]): Promise<Application> {
+    const command = ['redis-server', '--bind', ip, '--protected-mode', 'no', '--save', '']
+    const database = this.#launch(() => [...command, '--repl-diskless-sync-delay', '0', ...options])
+    const role = (): string => execFileSync('redis-cli', ['-h', ip, 'role'], { encoding: 'utf8' })
+    await eventually(() => assert.match(role(), /^(?:master|connected)$/m))
+    return database
+  }
+
   signalProviders(ip: string, signal: NodeJS.Signals): void {
     for (const provider of this.#providers.get(ip) ?? []) provider.stop(signal)
   }
@@ -93,7 +112,7 @@ export class CallerSite {
   }
 
   async restartServer(): Promise<void> {
-    this.#server = await TestServer.start({ flags: FLAGS }, this.#server.folder)
+    this.#server = await TestServer.start({ flags: SERVER_FLAGS }, this.#server.folder)
   }
 
   async #startProviders(ip: string): Promise<void> {

@@ -240,6 +240,12 @@ export const TRIALS: readonly Trial[] = [
     command: () => ['callers/run.ts'],
   },
   {
+    name: 'callers-upgrade',
+    isOnHost: true,
+    needs: ['micromamba'],
+    command: ({ old }) => ['callers/upgrade.ts', old.installed],
+  },
+  {
     name: 'updates',
     isOnHost: true,
     needs: ['ansible-community', 'certbot', 'kea-dhcp-ddns', 'kea-dhcp4', 'micromamba', 'pebble'],

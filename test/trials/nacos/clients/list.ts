@@ -66,6 +66,19 @@ export function java(version: string): ClientProgram {
   }
 }
 
+export const PYTHON_3_CLIENT: ClientProgram = {
+  name: 'Python nacos-sdk-python 3.2.0',
+  prepare: shell(`python3 -m venv '${PYTHON_3}'; '${PYTHON_3}/bin/pip' install -q -r python-3.txt`),
+  needs: PYTHON_3,
+  run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
+  needsQuickRestart: true,
+  hasLabels: true,
+  isInCi: true,
+  hasNaming: true,
+  canLeave: true,
+  isConnected: true,
+}
+
 export const CLIENTS: readonly ClientProgram[] = [
   {
     name: 'Node.js, Cairn client',
@@ -91,20 +104,7 @@ export const CLIENTS: readonly ClientProgram[] = [
     needs: PYTHON,
     run: (folder) => [`${PYTHON}/bin/python3`, `${folder}/python-2.0.py`],
   },
-  {
-    name: 'Python nacos-sdk-python 3.2.0',
-    prepare: shell(
-      `python3 -m venv '${PYTHON_3}'; '${PYTHON_3}/bin/pip' install -q -r python-3.txt`,
-    ),
-    needs: PYTHON_3,
-    run: (folder) => [`${PYTHON_3}/bin/python3`, `${folder}/python-3.py`],
-    needsQuickRestart: true,
-    hasLabels: true,
-    isInCi: true,
-    hasNaming: true,
-    canLeave: true,
-    isConnected: true,
-  },
+  PYTHON_3_CLIENT,
   {
     name: 'Go nacos-sdk-go 2.3.5',
     prepare: shell(`cd go; CGO_ENABLED=0 go build -buildvcs=false -o '${GO}/client' .`),

@@ -78,6 +78,28 @@ test.skipIf(!HAS_CHROMIUM)(
 )
 
 test.skipIf(!HAS_CHROMIUM)(
+  'an import skips an edit, and previews its deletion if forced (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    await new NacosApi(server.url).call('POST', '/cairn/v1/record?name=shop.lan&values=a.example')
+    await browser.visit(`${server.url}/#/records`, async (page) => {
+      await page.getByRole('button', { name: 'Import' }).click()
+      const dialog = page.getByRole('dialog')
+      await dialog.locator('textarea').fill('10.0.0.15 shop.lan')
+      await dialog.getByRole('button', { name: 'Preview' }).click()
+      await dialog.getByText('shop.lan. CNAME was edited in Cairn').waitFor()
+      await dialog.getByLabel('Overwrite edited records').check()
+      await dialog.getByRole('button', { name: 'Preview' }).click()
+      await dialog.getByText('1 record set to add, 0 to change, 1 to delete.').waitFor()
+      await dialog.getByText('shop.lan CNAME will be deleted').waitFor()
+      await dialog.getByRole('button', { name: 'Import' }).click()
+      await dialog.waitFor({ state: 'detached' })
+      await page.getByRole('cell', { name: '10.0.0.15' }).first().waitFor()
+    })
+  },
+)
+
+test.skipIf(!HAS_CHROMIUM)(
   'a phone adds a key that updates its zone, and deletes it (skipped without Chromium)',
   async () => {
     await using server = await TestServer.start()

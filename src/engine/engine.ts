@@ -158,6 +158,7 @@ export function createEngine(
   const durable = new StoreClient(ports)
   const audit = new Audit({ ...ports, durable })
   durable.addConsumer(audit)
+  durable.addConsumer(audit.revocations)
   const guard = new Guard({ durable, clock })
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })

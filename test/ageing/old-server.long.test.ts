@@ -9,6 +9,7 @@ import { findHolders } from './heap-holders.ts'
 import { describeLife, perform } from './operator-actions.ts'
 import { CAN_SHIFT_CLOCKS } from './shifted-clock.ts'
 import { AUDIT_PREFIX } from '../../src/core/auth/audit-records.ts'
+import { REVOCATION_PREFIX } from '../../src/core/auth/revocations.ts'
 
 /** Set to 3 for a cluster, as the nightly workflow does. */
 const MEMBERS = Number(process.env['AGEING_MEMBERS'] ?? 1)
@@ -52,7 +53,9 @@ async function expectMarkOnlyInAuditLog(server: TestServer): Promise<void> {
   await server.stop()
   const rows = [...readRows(server)].filter((row) => row.includes(MARK))
   expect(rows).not.toEqual([])
-  expect.soft(rows.filter((row) => !row.includes(AUDIT_PREFIX))).toEqual([])
+  const isAudit = (row: string): boolean =>
+    row.includes(AUDIT_PREFIX) || row.includes(REVOCATION_PREFIX)
+  expect.soft(rows.filter((row) => !isAudit(row))).toEqual([])
 }
 
 /** Adds a bridge to the settings, lets it import and export a service, and removes it. */

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { CairnError } from '../../src/kernel/errors.ts'
 import { AUDIT_PREFIX } from '../../src/core/auth/audit-records.ts'
+import { REVOCATION_PREFIX } from '../../src/core/auth/revocations.ts'
 import { ABSENT, type Revision, type WriteId } from '../../src/core/store/ids.ts'
 import type { EntryChange, StoreWrite } from '../../src/core/store/write.ts'
 import { Violation } from './invariants.ts'
@@ -84,7 +85,7 @@ export class RequestChecker {
     request.revision = revision
     for (const { key, value } of changes) {
       // Skip tombstones and change-author records.
-      if (key.startsWith('removed/') || key.startsWith(AUDIT_PREFIX)) continue
+      if (['removed/', AUDIT_PREFIX, REVOCATION_PREFIX].some((it) => key.startsWith(it))) continue
       const before = this.#entries.get(key)
       if (value === undefined) this.#entries.delete(key)
       else {

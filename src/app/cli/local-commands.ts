@@ -38,7 +38,7 @@ export const BACKUP_USAGE: CommandUsage<string, 'with-settings'> = defineCommand
 
 export const RESTORE_USAGE: CommandUsage<
   string,
-  'with-settings' | 'settings-to' | 'identity' | 'force'
+  'with-settings' | 'with-credentials' | 'settings-to' | 'identity' | 'force'
 > = defineCommand({
   name: 'restore',
   synopsis: 'FILE',
@@ -47,13 +47,14 @@ export const RESTORE_USAGE: CommandUsage<
     'with-settings': switchFlag(
       'also restore the zones, the shared settings and the backup schedule',
     ),
+    'with-credentials': switchFlag('also restore the access that was taken away after the backup'),
     'settings-to': valueFlag(
       'DIR',
       "extract the backup's settings to a new directory, and restore no data",
     ),
     identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
     force: switchFlag('restore even if the current data cannot be backed up first'),
-    yes: switchFlag('do not ask before replacing the data of a cluster'),
+    yes: switchFlag('do not ask for confirmation'),
   },
   notes: `  Stop a standalone server first. In a cluster, keep all members running. The
   current data is backed up to the data directory before it is replaced. To get

@@ -62,6 +62,7 @@ export type Command =
   | (Runnable<'restore'> & {
       readonly target: string
       readonly withSettings: boolean
+      readonly withCredentials: boolean
       readonly identityFile: string | undefined
       readonly memberDataDir: string
       readonly mayAsk: boolean
@@ -139,6 +140,7 @@ export function readCommand(context: CliContext): Command {
       mayAsk: restore.mayAsk,
       isForced: isOn(restore.flags, 'force'),
       withSettings: isOn(restore.flags, 'with-settings'),
+      withCredentials: isOn(restore.flags, 'with-credentials'),
     }
   }
   const server = parsed.server ?? (context.env['CAIRN_SERVER'] || undefined)

@@ -17,12 +17,7 @@ export function planKeptLogins(
   current: Entries,
   backup: Entries,
 ): readonly EntryChange[] | undefined {
-  const users = [...backup.keys()].flatMap((key) => {
-    const [now, restored] = [readUser(current, key), readUser(backup, key)]
-    if (now === undefined || restored === undefined) return []
-    // This ID outlives a change of the password, and tells a user from a namesake.
-    return firstPasswordIdOf(now) === firstPasswordIdOf(restored) ? [{ now, restored }] : []
-  })
+  const users = listSharedUsers(current, backup)
   if (users.length === 0) return undefined
   const signingKeys = [...new Set([...current.keys(), ...backup.keys()])]
     .filter((key) => key.startsWith(SIGNING_KEY_PREFIX) && current.get(key) !== backup.get(key))
@@ -31,6 +26,19 @@ export function planKeptLogins(
     .filter(({ now, restored }) => now.signedOut !== undefined && now.stamp === restored.stamp)
     .map(({ now, restored }) => accountEntry({ ...restored, signedOut: now.signedOut }))
   return [...signingKeys, ...signOuts]
+}
+
+/** Returns both versions of each user that the store and the backup have. */
+export function listSharedUsers(
+  current: Entries,
+  backup: Entries,
+): readonly Readonly<Record<'now' | 'restored', Account>>[] {
+  return [...backup.keys()].flatMap((key) => {
+    const [now, restored] = [readUser(current, key), readUser(backup, key)]
+    if (now === undefined || restored === undefined) return []
+    // This ID outlives a change of the password, and tells a user from a namesake.
+    return firstPasswordIdOf(now) === firstPasswordIdOf(restored) ? [{ now, restored }] : []
+  })
 }
 
 function readUser(entries: Entries, key: string): Account | undefined {

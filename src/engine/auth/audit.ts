@@ -7,6 +7,7 @@ import {
   readAuditRecord,
   type AuditRecord,
 } from '../../core/auth/audit-records.ts'
+import { isRevocation, revocationEntry, REVOCATION_PREFIX } from '../../core/auth/revocations.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Decision, StoreClient, EntryConsumer, MaybePromise } from '../store/store-client.ts'
@@ -28,10 +29,20 @@ export interface AuditDeps {
 export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable {
   readonly prefix: string = AUDIT_PREFIX
   readonly read: (entry: EntryChange) => AuditRecord | undefined = readAuditRecord
+  /** Follows the stored revocations, of which a server needs only the highest number. */
+  readonly revocations: EntryConsumer<AuditRecord | undefined> = {
+    prefix: REVOCATION_PREFIX,
+    read: readAuditRecord,
+    apply: (records) => {
+      for (const record of records)
+        this.#lastRevocation = Math.max(this.#lastRevocation, record?.number ?? 0)
+    },
+  }
   readonly #deps: AuditDeps
   readonly #records = new Map<number, AuditRecord>()
   readonly #reads: SummarizedEvents
   #lastNumber = 0
+  #lastRevocation = 0
 
   constructor(deps: AuditDeps) {
     this.#deps = deps
@@ -73,7 +84,7 @@ export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable
       const decision = decide()
       const { changes } = decision
       if (changes.length === 0) return decision
-      return { ...decision, changes: [...changes, this.#entryOf(grant, operation, subject)] }
+      return { ...decision, changes: [...changes, ...this.#entriesOf(grant, operation, subject)] }
     })
     return this.log(grant, operation, subject, outcome)
   }
@@ -118,20 +129,16 @@ export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable
   }
 
   /**
-   * Builds the store entry for an audit record. Each call takes a new sequence number, from which
+   * Builds the store entries for an audit record. Each call takes a new sequence number, from which
    * the store key is derived, so that concurrent writes do not conflict.
    */
-  #entryOf(grant: Grant<Action>, operation: string, subject: string): EntryChange {
+  #entriesOf(grant: Grant<Action>, operation: string, subject: string): readonly EntryChange[] {
     const number = ++this.#lastNumber
     const { account, address } = grant
     const at = millis(Math.floor(this.#deps.clock.wall()))
-    return auditEntry(number % AUDIT_RECORDS_MAX, {
-      number,
-      at,
-      account,
-      address,
-      what: operation,
-      subject,
-    })
+    const record = { number, at, account, address, what: operation, subject }
+    const entry = auditEntry(number % AUDIT_RECORDS_MAX, record)
+    if (!isRevocation(record)) return [entry]
+    return [entry, revocationEntry({ ...record, number: ++this.#lastRevocation })]
   }
 }

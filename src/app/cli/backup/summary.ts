@@ -1,6 +1,7 @@
 import type { BackupIdentity } from '../../../adapters/backup/encryption.ts'
 import { readVerifiedLines } from '../../../adapters/backup/read-backup.ts'
 import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
+import { REVOCATION_PREFIX } from '../../../core/auth/revocations.ts'
 import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../../core/auth/storage-format.ts'
 import { HEAD_KEY, LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/storage-format.ts'
 import { KEY_PREFIX } from '../../../core/dns/stored/zone-keys.ts'
@@ -21,6 +22,7 @@ export class BackupSummary {
   readonly zoneKeys: Map<string, string> = new Map()
   readonly access: Map<string, string> = new Map()
   readonly audit: Map<string, string> = new Map()
+  readonly revocations: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
   readonly drainedHosts: Map<string, string> = new Map()
   /** The keys of the services. */
@@ -43,12 +45,13 @@ export class BackupSummary {
     if (host === undefined) this.drainedHosts.delete(key)
     else this.drainedHosts.set(key, host)
     if (value === undefined) {
-      const parts = [this.access, this.audit, this.primaries, this.services]
+      const parts = [this.access, this.audit, this.revocations, this.primaries, this.services]
       for (const part of [...parts, this.zones, this.zoneKeys]) part.delete(key)
     } else if (key.startsWith(ZONE_PREFIX) || key === HEAD_KEY) this.zones.set(key, value)
     else if (key.startsWith(KEY_PREFIX)) this.zoneKeys.set(key, value)
     else if (key.startsWith(AUTH_PREFIX)) this.access.set(key, value)
     else if (key.startsWith(AUDIT_PREFIX)) this.audit.set(key, value)
+    else if (key.startsWith(REVOCATION_PREFIX)) this.revocations.set(key, value)
     else if (key.startsWith(PRIMARY_PREFIX)) this.primaries.set(key, value)
     else if (key.startsWith(SERVICE_PREFIX)) this.services.add(key)
   }

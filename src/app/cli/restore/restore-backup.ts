@@ -1,5 +1,6 @@
 import { constants, existsSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { rmSync } from '../../../adapters/files/owner-fs.ts'
 import { inDirectoryAsOwner } from '../../../adapters/files/reach-directory.ts'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
 import { readBackup, readBackupFiles } from '../../../adapters/backup/read-backup.ts'
@@ -13,16 +14,13 @@ import { restoreSqliteStore } from '../../../adapters/sqlite/restore.ts'
 import type { BackupIdentity } from '../../../adapters/backup/encryption.ts'
 import { BACKUP_RESTORED } from '../../../core/auth/audit-records.ts'
 import { OPERATOR_ACCOUNT } from '../../../core/auth/ids.ts'
-import { planRestoredAudit } from '../../../core/auth/restore-audit.ts'
-import { listRevivedAccess } from '../../../core/auth/revived-access.ts'
+import { planRestoredAudit, planRestoredRevocations } from '../../../core/auth/restore-audit.ts'
 import { millis } from '../../../kernel/brand.ts'
-import { planRestoredAccess } from '../../../core/auth/restore-guard.ts'
 import { BUNDLE_PATH, type BackupFile } from '../../../core/store/backup-files.ts'
 import type { BackupEntry } from '../../../core/store/backup-lines.ts'
 import { revision } from '../../../core/store/ids.ts'
-import { CairnError, errorMessage } from '../../../kernel/errors.ts'
-import { readAccessMode, saveAccessMode } from '../../server/access-mode.ts'
-import { hasOperatorKey } from '../../server/operator-key.ts'
+import { CairnError, errorMessage, ignore } from '../../../kernel/errors.ts'
+import { saveAccessMode } from '../../server/access-mode.ts'
 import { currentCluster } from '../../cluster/member-list.ts'
 import { managedMember } from '../../cluster/member-paths.ts'
 import { readEtcdAccess } from '../../server/etcd-credentials.ts'
@@ -30,7 +28,7 @@ import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
 import { describeRestoredDrains } from '../backup/drained-hosts.ts'
 import { planRestoredPrimaries } from './primaries.ts'
-import { listRevivedKeys } from '../../../core/dns/stored/zone-keys.ts'
+import { planAccess, type AccessPlan } from './access.ts'
 import { planRestoredDns } from '../backup/restored-zones.ts'
 import { backUpStoppedStore } from '../backup/stopped-store.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -62,6 +60,8 @@ export interface RestoreArgs extends BackupArgs {
   readonly lostFiles?: readonly string[]
   /** True to restore even if the current data cannot be backed up. */
   readonly isForced?: boolean
+  /** True to restore even the access that has been taken away since the backup. */
+  readonly withCredentials?: boolean
   /** Asks the operator. Undefined without a terminal, and with `--yes`. */
   readonly ask?: CommandContext['ask']
 }
@@ -130,7 +130,10 @@ export async function restoreBackup(
     skipSafetyBackup(error, args, print),
   )
   const current = saved?.current ?? new BackupSummary()
-  await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
+  const plan = planAccessOf(args, backup, current)
+  for (const line of plan.heldBack) print(line)
+  await confirm({ mayAsk: plan.heldBack.length > 0 }, args, 'Restore without that access?')
+  await restoreKeepingAuth(args, { backup, current, plan }, print, async (restored) => {
     const entries = await inDirectoryAsOwner(dataDir, (directory) => {
       return restoreSqliteStore(join(directory, DURABLE_DB_FILE), restored)
     })
@@ -212,6 +215,14 @@ async function saveReplacedData(
   return undefined
 }
 
+function planAccessOf(
+  { settings, withCredentials = false }: RestoreArgs,
+  backup: BackupSummary,
+  current: BackupSummary,
+): AccessPlan {
+  return planAccess({ backup, current }, settings.server.dataDir, withCredentials)
+}
+
 /**
  * Restores a backup, keeping authentication enabled if the server currently requires it. Adds the
  * necessary auth, audit and primary records to the backup's entries and passes all of them to
@@ -219,15 +230,11 @@ async function saveReplacedData(
  */
 async function restoreKeepingAuth(
   { settings, target, identity }: RestoreArgs,
-  { backup, current }: Readonly<Record<'backup' | 'current', BackupSummary>>,
+  { backup, current, plan }: { backup: BackupSummary; current: BackupSummary; plan: AccessPlan },
   print: PrintLine,
   replace: (entries: AsyncIterable<BackupEntry>) => Promise<void>,
 ): Promise<void> {
   const { dataDir } = settings.server
-  const mode = readAccessMode(dataDir)
-  // A directory used by a version with logins counts as closed unless it is known to be open.
-  const assumeClosed = mode === undefined ? hasOperatorKey(dataDir) : mode === 'closed'
-  const plan = planRestoredAccess(current.access, backup.access, assumeClosed)
   const primaries = planRestoredPrimaries(backup, current)
   const dns = planRestoredDns(backup, current)
   const audit = planRestoredAudit(current.audit, backup.audit, {
@@ -237,23 +244,23 @@ async function restoreKeepingAuth(
     what: BACKUP_RESTORED,
     subject: basename(target),
   })
-  for (const change of plan.changes) backup.add(change)
-  const revived = [
-    ...listRevivedAccess(current.access, backup.access),
-    ...listRevivedKeys(current.zoneKeys, backup.zoneKeys),
-  ]
+  const revocations = planRestoredRevocations(current.revocations, backup.revocations)
   async function* entries(): AsyncGenerator<BackupEntry, void> {
     yield* readBackup(target, identity)
-    for (const change of [...plan.changes, ...primaries.changes, ...dns.changes, ...audit])
+    for (const change of [
+      ...plan.changes,
+      ...primaries.changes,
+      ...dns.changes,
+      ...audit,
+      ...revocations,
+    ])
       yield { ...change, revision: revision(1) }
   }
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
-  if (plan.warning !== undefined) print(plan.warning)
   const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
   for (const warning of [...primaries.warnings, ...drains, ...dns.warnings]) print(warning)
-  if (revived.length > 0) print('The restore has brought back this access:')
-  for (const line of revived) print(`  ${sanitizeForTerminal(line)}`)
+  for (const line of plan.notes) print(line)
 }
 
 /**
@@ -267,30 +274,52 @@ async function restoreCluster(
   print: PrintLine,
 ): Promise<string | undefined> {
   const { target, ask } = args
-  await confirm({ mayAsk: true }, { ask }, `Replace all data of the cluster with ${target}?`)
   using client = new EtcdClient(access)
   // An etcd that has just been started, as in a rescue, may be slow to answer. Wait before the
   // backup, so that it includes the writes made meanwhile.
   await retry({ print }, () => client.call(MEMBER_LIST, undefined), ETCD_WAIT_MS)
-  const saved = await saveClusterData(args, client, print).catch((error: unknown) =>
-    skipSafetyBackup(error, args, print),
+  // The cluster goes on changing while the operator reads, so the restore plans again afterwards.
+  const shown = ask === undefined ? [] : await previewHeldBack(args, backup, client)
+  for (const line of shown) print(line)
+  await confirm({ mayAsk: true }, { ask }, `Replace all data of the cluster with ${target}?`)
+  const path = replacedBackupPath(args.settings.server.dataDir)
+  const saved = await saveClusterData({ ...args, target: path }, client, print).catch(
+    (error: unknown) => skipSafetyBackup(error, args, print),
   )
   const current = saved?.current ?? new BackupSummary()
-  await restoreKeepingAuth(args, { backup, current }, print, async (restored) => {
+  const plan = planAccessOf(args, backup, current)
+  if (plan.heldBack.join() !== shown.join()) for (const line of plan.heldBack) print(line)
+  await restoreKeepingAuth(args, { backup, current, plan }, print, async (restored) => {
     const entries = await restoreEtcd(client, restored)
     print(`restored ${entries} entries from ${target} to the cluster`)
   })
   return saved?.path
 }
 
-/** Backs up a cluster's data. Asks the local member first, which may have data that etcd lost. */
+/** Returns the lines about the access that a restore of the cluster would hold back now. */
+async function previewHeldBack(
+  args: RestoreArgs,
+  backup: BackupSummary,
+  client: EtcdClient,
+): Promise<readonly string[]> {
+  const target = join(args.settings.server.dataDir, 'restore-preview.tmp')
+  // The backup after the question fails in the same way, and reports the cause.
+  const saved = await saveClusterData({ ...args, target }, client, ignore).catch(ignore)
+  if (saved === undefined) return []
+  rmSync(target, { force: true })
+  return planAccessOf(args, backup, saved.current).heldBack
+}
+
+/**
+ * Backs up a cluster's data to `target`. Asks the local member first, which may have data that etcd
+ * lost.
+ */
 async function saveClusterData(
-  { settings, replacedFiles: files }: RestoreArgs,
+  { settings, target, replacedFiles: files = [] }: RestoreArgs,
   client: EtcdClient,
   print: PrintLine,
 ): Promise<SafetyBackup | undefined> {
   const { dataDir } = settings.server
-  const target = replacedBackupPath(dataDir)
   let current = new BackupSummary()
   const options = { target, files, onEntry: (entry: BackupEntry): void => current.add(entry) }
   let lines: number | undefined

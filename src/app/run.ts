@@ -96,15 +96,13 @@ async function runCommand(
       const { makeBackup } = await import('./cli/backup/make-backup.ts')
       await makeBackup(command, writeLine)
     } else {
-      const { extractSettings, restoreBackup } = await import('./cli/restore/restore-backup.ts')
+      const { extractSettings } = await import('./cli/restore/restore-backup.ts')
       const { BackupIdentity } = await import('../adapters/backup/encryption.ts')
       const identity = BackupIdentity.at(command.identityFile)
       if (command.kind === 'extract')
         return await extractSettings({ ...command, identity }, writeLine)
-      const restore = command.withSettings
-        ? (await import('./cli/restore/settings.ts')).restoreWithSettings
-        : restoreBackup
-      await restore(
+      const { runRestore } = await import('./cli/restore/settings.ts')
+      await runRestore(
         { ...command, identity, ask: hasTerminal && command.mayAsk ? ask : undefined },
         writeLine,
       )

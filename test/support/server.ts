@@ -22,6 +22,8 @@ export interface StartOptions {
   /** Appended to the default flags. A later flag wins. */
   readonly flags?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
+  /** True to leave the schedule of backups to the settings. */
+  readonly makesBackups?: boolean
   /** A command that wraps `node`, such as `unshare`. */
   readonly wrapper?: readonly string[]
   /** The `cairn` command of a build, to run instead of `node` with the entry point. */
@@ -56,6 +58,8 @@ export class TestServer implements AsyncDisposable {
       '--dns.warm-up=0s',
       '--health.checks=false',
       '--access.allow-unauthenticated',
+      // A backup would run ten seconds into a test, and in any test at 03:17.
+      ...(options.makesBackups === true ? [] : ['--backup.time=off']),
     ]
     // Outside Vitest too, a server must not read the settings of an installed Cairn.
     const env = { CAIRN_CONFIG: ownEnvironment()['CAIRN_CONFIG'] ?? '/dev/null', ...options.env }
@@ -195,13 +199,15 @@ export function spawnCairn(
   flags: readonly string[],
   options: StartOptions & { readonly folder: string; readonly log?: number },
 ): ChildProcess {
+  // A restore on a new host would write to the settings file that all tests share.
+  const ownSettings = flags[0] === 'restore' && { CAIRN_CONFIG: '/dev/null' }
   const { wrapper = [], env = {}, descriptors = [], folder, command: built, main = MAIN } = options
   const command = built === undefined ? [process.execPath, ...NODE_FLAGS, main] : [built]
   const [file = '', ...args] = [...wrapper, ...command, ...flags]
   const child = spawn(file, args, {
     cwd: folder,
     stdio: ['pipe', options.log ?? 'pipe', options.log ?? 'pipe', ...descriptors],
-    env: { ...ownEnvironment(), ...COMPILED, ...env },
+    env: { ...ownEnvironment(), ...ownSettings, ...COMPILED, ...env },
   })
   // Kill the server when the test process exits.
   const kill = (): void => void child.kill('SIGKILL')

@@ -1,4 +1,4 @@
-import { mkdir, readdir, rm, stat } from 'node:fs/promises'
+import { mkdir, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import type { BackupFile } from '../../core/store/backup-files.ts'
@@ -8,13 +8,20 @@ import { withFiles } from './settings-files.ts'
 import { streamBackup } from './stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from './write-backup.ts'
 import { encryptBackup, type BackupChunks } from './encryption.ts'
-import { isEncrypted, openBackupFile } from './read-backup.ts'
+import { isEncrypted, openBackupFile, readBackupFiles } from './read-backup.ts'
 
 /**
  * Matches Cairn's backup file names; only these files are ever deleted. A `.part` file was left by
  * a killed process.
  */
 const NAME = /^cairn-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ\.backup(\.part)?$/
+
+/**
+ * A backup leaves a tenth of its file system free, or this much on a large one. The database is
+ * usually on the same file system, and accepts no writes once that is full.
+ */
+const RESERVE_BYTES_MAX = 2 ** 30
+const RESERVE_SHARE = 0.1
 
 export interface BackupDirectory {
   readonly path: string
@@ -25,7 +32,7 @@ export interface BackupDirectory {
 
 /**
  * Writes a backup named after the current time. Deletes excess old backups once the new one is
- * complete.
+ * complete. Throws, and leaves no file, if the backup would use up the reserve of free space.
  */
 export async function addBackup(
   store: DurableStore,
@@ -36,13 +43,29 @@ export async function addBackup(
   await mkdir(path, { recursive: true, mode: 0o700 })
   const name = `cairn-${formatFileTimestamp(now)}.backup`
   const file = join(path, name)
-  const written = await writeBackup(streamBackup(store, files), file, { recipients })
   const others = (await readdir(path)).filter((other) => NAME.test(other) && other !== name)
-  const partial = others.filter((other) => other.endsWith('.part'))
+  for (const other of others) if (other.endsWith('.part')) await rm(join(path, other))
+  const pages = whileSpaceLasts(streamBackup(store, files), path)
+  const written = await writeBackup(pages, file, { recipients })
   const complete = others.filter((other) => other.endsWith('.backup')).toSorted()
   const old = complete.slice(0, Math.max(0, complete.length - keep + 1))
-  for (const other of [...partial, ...old]) await rm(join(path, other))
+  for (const other of old) await rm(join(path, other))
   return { ...written, file }
+}
+
+/** Checks before each page, because the size of a backup is unknown until it is written. */
+async function* whileSpaceLasts(pages: AsyncIterable<string>, path: string): BackupChunks {
+  for await (const page of pages) {
+    const { bavail, blocks, bsize } = await statfs(path)
+    const reserve = Math.min(RESERVE_BYTES_MAX, blocks * bsize * RESERVE_SHARE)
+    // Some network file systems report no size at all.
+    if (blocks > 0 && bavail * bsize - Buffer.byteLength(page) < reserve) {
+      const problem = `the backup would leave less than ${Math.ceil(reserve / 2 ** 20)} MiB free`
+      const advice = 'free some space, or set backup.dir to another disk'
+      throw new CairnError('too_large', `${problem}: ${advice}`)
+    }
+    yield page
+  }
 }
 
 /** Returns the time of the directory's latest complete backup, or undefined if there is none. */
@@ -75,25 +98,34 @@ export async function listBackups(
   return { count: names.length, backups }
 }
 
+type RedactFiles = (files: readonly BackupFile[]) => Promise<readonly BackupFile[]>
+
 /**
- * Opens a backup in the directory for reading, without its settings, whose secrets are not for API
- * users. An encrypted backup stays whole, because the server cannot read it. Throws `not_found` if
- * there is no such backup.
+ * Opens a backup in the directory for reading. `redact` returns the settings files to send in the
+ * place of its own, whose secrets are not for API users. An encrypted backup stays whole, because
+ * the server cannot read it. Throws `not_found` if there is no such backup.
  */
 export async function openBackup(
   path: string,
   name: string,
   recipients: readonly string[] = [],
+  redact: RedactFiles = () => Promise.resolve([]),
 ): Promise<Readable> {
   const exists = (await listCompleteNames(path)).includes(name)
   if (!exists) throw new CairnError('not_found', 'the backup does not exist')
-  return Readable.from(readForDownload(join(path, name), recipients))
+  return Readable.from(readForDownload(join(path, name), recipients, redact))
 }
 
-async function* readForDownload(path: string, recipients: readonly string[]): BackupChunks {
+async function* readForDownload(
+  path: string,
+  recipients: readonly string[],
+  redact: RedactFiles,
+): BackupChunks {
   const file = openBackupFile(path)
   try {
-    yield* (await isEncrypted(file)) ? file : encryptBackup(withFiles(file, []), recipients)
+    if (await isEncrypted(file)) return yield* file
+    const files = await redact(await readBackupFiles(path))
+    yield* encryptBackup(withFiles(file, files), recipients)
   } finally {
     file.destroy()
   }

@@ -10,7 +10,8 @@ import {
   writeFileSync,
   type Stats,
 } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
+import { isZoneFile } from '../dns/zone-watcher.ts'
 import { asOwner } from '../files/server-user.ts'
 import { readFileSync } from '../files/owner-fs.ts'
 import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
@@ -22,6 +23,7 @@ import type { BackupChunks } from './encryption.ts'
 /** Limits of a settings directory. They stop a backup of, for example, a whole home directory. */
 const FILES_MAX = 10_000
 const BYTES_MAX = 64 * 1024 * 1024
+const INCLUDE = /^\$INCLUDE[ \t]+(?:"([^"\n]*)"|([^\s;]+))/gim
 
 export interface SettingsDirectory {
   /** Each directory precedes its contents. */
@@ -45,15 +47,14 @@ export function readSettingsDirectory(
       const absolute = join(root, directory, name)
       const stats = statIfPresent(absolute)
       const isSupported = stats?.isFile() === true || lstatSync(absolute).isDirectory()
-      if (stats === undefined || !isSupported || excludedIds.has(fileId(stats))) {
+      // Each backup would otherwise contain all earlier ones.
+      const isBackup = name.endsWith('.backup')
+      if (stats === undefined || !isSupported || isBackup || excludedIds.has(fileId(stats))) {
         skipped.push(absolute)
         continue
       }
       bytes += stats.isFile() ? stats.size : 0
-      if (files.length >= FILES_MAX || bytes > BYTES_MAX) {
-        const limits = `${FILES_MAX} files or ${BYTES_MAX / 2 ** 20} MiB`
-        throw new CairnError('too_large', `cannot include ${root}: it has more than ${limits}`)
-      }
+      checkLimits(root, files.length, bytes)
       const base64 = stats.isFile() ? readFileSync(absolute, 'base64') : undefined
       files.push({ path, mode: stats.mode & 0o777, base64 })
       if (base64 === undefined) visit(path)
@@ -61,6 +62,42 @@ export function readSettingsDirectory(
   }
   visit('')
   return { files, skipped }
+}
+
+/**
+ * Reads the zone files of a directory, and the files below it that they include. The directory may
+ * also hold the keys of another name server, so nothing else is read. Each directory precedes its
+ * contents.
+ */
+export function readZoneFiles(root: string): readonly BackupFile[] {
+  const files = new Map<string, BackupFile>()
+  const paths = new Set(
+    asOwner(root, (alias) => readdirSync(alias))
+      .filter(isZoneFile)
+      .toSorted(),
+  )
+  let bytes = 0
+  for (const path of paths) {
+    const stats = statIfPresent(join(root, path))
+    if (stats?.isFile() !== true) continue
+    bytes += stats.size
+    checkLimits(root, files.size, bytes)
+    const base64 = readFileSync(join(root, path), 'base64')
+    for (let parent = dirname(path); parent !== '.'; parent = dirname(parent))
+      files.set(parent, { path: parent, mode: 0o755 })
+    files.set(path, { path, mode: stats.mode & 0o777, base64 })
+    for (const [, quoted, plain] of Buffer.from(base64, 'base64').toString().matchAll(INCLUDE)) {
+      const included = relative(root, resolve(root, quoted ?? plain ?? ''))
+      if (!included.startsWith('../')) paths.add(included)
+    }
+  }
+  return [...files.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1))
+}
+
+function checkLimits(root: string, count: number, bytes: number): void {
+  if (count < FILES_MAX && bytes <= BYTES_MAX) return
+  const limits = `${FILES_MAX} files or ${BYTES_MAX / 2 ** 20} MiB`
+  throw new CairnError('too_large', `cannot include ${root}: it has more than ${limits}`)
 }
 
 function statIfPresent(path: string): Stats | undefined {

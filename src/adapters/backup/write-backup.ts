@@ -6,7 +6,7 @@ import { openBackupFile } from './read-backup.ts'
 import { BackupVerifier } from './backup-verifier.ts'
 import { encryptBackup, type BackupChunks } from './encryption.ts'
 import { withFiles } from './settings-files.ts'
-import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
+import { isFileLine, parseFileLine, type BackupFile } from '../../core/store/backup-files.ts'
 import { parseBackupLine, type BackupEntry } from '../../core/store/backup-lines.ts'
 import { CairnError, systemErrorCode } from '../../kernel/errors.ts'
 
@@ -29,6 +29,7 @@ export interface BackupWriteOptions {
   readonly files?: readonly BackupFile[] | undefined
   /** Receives each entry, because the writer cannot read an encrypted file again. */
   readonly onEntry?: ((entry: BackupEntry) => void) | undefined
+  readonly onFile?: ((file: BackupFile) => void) | undefined
 }
 
 /**
@@ -38,10 +39,12 @@ export interface BackupWriteOptions {
 export async function writeBackup(
   text: BackupChunks,
   path: string,
-  { recipients, files, onEntry }: BackupWriteOptions = { recipients: [] },
+  { recipients, files, onEntry, onFile }: BackupWriteOptions = { recipients: [] },
 ): Promise<BackupWriteResult> {
   let lines = 0
-  const verified = verify(files === undefined ? text : withFiles(text, files), path, (entry) => {
+  const verified = verify(files === undefined ? text : withFiles(text, files), path, (line) => {
+    if (isFileLine(line)) return onFile?.(parseFileLine(line))
+    const entry = parseBackupLine(line)
     lines++
     onEntry?.(entry)
   })
@@ -80,11 +83,11 @@ export async function writeBackup(
 async function* verify(
   text: BackupChunks,
   path: string,
-  onEntry: (entry: BackupEntry) => void,
+  onLine: (line: string) => void,
 ): BackupChunks {
   const verifier = new BackupVerifier(`${path}.part`)
   for await (const chunk of text) {
-    for (const line of verifier.push(chunk)) if (!isFileLine(line)) onEntry(parseBackupLine(line))
+    for (const line of verifier.push(chunk)) onLine(line)
     yield chunk
   }
   verifier.end()

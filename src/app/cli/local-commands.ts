@@ -26,13 +26,16 @@ const SETTINGS_USAGE = defineCommand({
 export const BACKUP_USAGE: CommandUsage<string, 'with-settings'> = defineCommand({
   name: 'backup',
   synopsis: 'FILE',
-  summary: 'back up the data of a running or stopped server',
+  summary: 'back up a running or stopped server',
   flags: {
-    'with-settings': switchFlag('include the directory of the settings file, normally /etc/cairn'),
+    'with-settings': switchFlag(
+      'include /etc/cairn and the zone files; default: on, on the server',
+    ),
   },
   notes: `  If the server is stopped, the data directory (server.data_dir) is read
   directly. It may be read-only. Ephemeral instances and service history are
-  never included. If backup.recipients is set, the file is encrypted.
+  never included. If backup.recipients is set, the file is encrypted. With
+  --server, the backup has the zone files, and the settings without secrets.
 `,
 })
 
@@ -45,7 +48,7 @@ export const RESTORE_USAGE: CommandUsage<
   summary: 'replace all data with a backup',
   flags: {
     'with-settings': switchFlag(
-      'also restore the zones, the shared settings and the backup schedule',
+      'also restore zone files and shared settings; default: on, on a new host',
     ),
     'with-credentials': switchFlag('also restore the access that was taken away after the backup'),
     'settings-to': valueFlag(

@@ -26,7 +26,7 @@ import type { HostFacts } from '../settings/define-setting.ts'
 import { COMMAND_SPECS } from './command-table.ts'
 import { parseServerList } from '../settings/urls.ts'
 import type { Build } from '../build.ts'
-import { isOn, checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
+import { booleanFlag, isOn, checkFlagValues, formatIn, normalizeFlags } from './flags.ts'
 import { formatJson, jsonToYaml } from './format-output.ts'
 import { BACKUP_USAGE, RESTORE_USAGE } from './local-commands.ts'
 import { OUTPUT_FLAG, parseArguments } from './define-command.ts'
@@ -57,11 +57,11 @@ export type Command =
   | (Runnable<'backup'> & {
       readonly target: string
       readonly urls: readonly string[]
-      readonly settingsDir: string | undefined
+      readonly withSettings: boolean | undefined
     })
   | (Runnable<'restore'> & {
       readonly target: string
-      readonly withSettings: boolean
+      readonly withSettings: boolean | undefined
       readonly withCredentials: boolean
       readonly identityFile: string | undefined
       readonly memberDataDir: string
@@ -139,7 +139,7 @@ export function readCommand(context: CliContext): Command {
       memberDataDir: findMemberDataDir(context, path, parsed.flags),
       mayAsk: restore.mayAsk,
       isForced: isOn(restore.flags, 'force'),
-      withSettings: isOn(restore.flags, 'with-settings'),
+      withSettings: booleanFlag(restore.flags, 'with-settings'),
       withCredentials: isOn(restore.flags, 'with-credentials'),
     }
   }
@@ -147,10 +147,8 @@ export function readCommand(context: CliContext): Command {
   const urls = server === undefined ? [] : parseServerList(server)
   if (typeof urls === 'string') return usageError([`--server (CAIRN_SERVER) ${urls}`])
   if (backup !== undefined) {
-    return backupCommand(
-      { kind: 'backup', ...runnable, target, urls },
-      isOn(backup.flags, 'with-settings'),
-    )
+    const withSettings = booleanFlag(backup.flags, 'with-settings')
+    return checkBackup({ kind: 'backup', ...runnable, target, urls, withSettings })
   }
   if (spec !== undefined) {
     const job = spec.parse(args, options, context.env)
@@ -222,11 +220,8 @@ function isYaml(options: ReadonlyMap<string, string>): boolean {
   return normalizeFlags(OUTPUT_FLAG, options).get('output') === 'yaml'
 }
 
-function backupCommand(
-  command: Omit<Extract<Command, { kind: 'backup' }>, 'settingsDir'>,
-  withSettings: boolean,
-): Command {
-  if (!withSettings) return { ...command, settingsDir: undefined }
+function checkBackup(command: Extract<Command, { kind: 'backup' }>): Command {
+  if (command.withSettings !== true) return command
   const { file, urls } = command
   if (urls.length > 0) {
     const advice = 'run it on the server, without --server or CAIRN_SERVER'
@@ -235,7 +230,7 @@ function backupCommand(
   if (file === undefined) {
     return usageError(['--with-settings found no settings file: use --config FILE'], 'backup')
   }
-  return { ...command, settingsDir: dirname(file) }
+  return command
 }
 
 /**

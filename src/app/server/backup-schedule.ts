@@ -7,7 +7,7 @@ import type { EngineClock } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import { asObject, parseJson } from '../../kernel/json.ts'
 import { PRIVATE_FILE_MODE, writeOwnedFile } from '../owned-files.ts'
-import { formatTimeOfDay } from '../settings/sections/backup.ts'
+import { DEFAULT_SCHEDULE, formatTimeOfDay } from '../settings/sections/backup.ts'
 import type { Settings } from '../settings/settings.ts'
 import { parseSchedule, type BackupSchedule } from '../settings/shared-bundle.ts'
 
@@ -17,11 +17,18 @@ const RETRY_MS = millis(2_000)
 /** How soon a member replaces a schedule that another has withdrawn. */
 const REFRESH_MS = millis(60_000)
 
-/** Returns undefined if the settings schedule no backups. */
+/**
+ * Returns the schedule that a new host should inherit. Returns undefined for no backups, and for the
+ * default, which that host has anyway, and which must not displace a schedule that somebody chose.
+ */
 export function scheduleOf({
   backup: { time, keep },
 }: Pick<Settings, 'backup'>): BackupSchedule | undefined {
-  return time === 'off' ? undefined : { time: formatTimeOfDay(time), keep }
+  if (time === 'off') return undefined
+  const text = formatTimeOfDay(time)
+  const isDefault =
+    text === formatTimeOfDay(DEFAULT_SCHEDULE.time) && keep === DEFAULT_SCHEDULE.keep
+  return isDefault ? undefined : { time: text, keep }
 }
 
 /**

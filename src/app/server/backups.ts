@@ -34,6 +34,14 @@ const STARTUP_DELAY_MS = millis(10_000)
 /** A daily backup that starts more than this after its due time is logged as late. */
 const LATE_THRESHOLD_MS = 60_000
 
+/** Returns the settings files of a download, which any administrator may request. */
+async function withoutSecrets(files: readonly BackupFile[]): Promise<readonly BackupFile[]> {
+  const bundle = files.find(({ path }) => path === BUNDLE_PATH)
+  if (bundle?.base64 === undefined) return []
+  const { redactBundle } = await import('../settings/redacted-bundle.ts')
+  return [{ ...bundle, base64: await redactBundle(bundle.base64) }]
+}
+
 /** Creates the running server's daily backups and streams backups to clients on request. */
 export class BackupManager {
   readonly schedule: ClusterBackupSchedule
@@ -113,7 +121,8 @@ export class BackupManager {
 
   /** Opens a stored backup for reading. */
   open(name: string): Promise<Readable> {
-    return openBackup(this.#directory.path, name, this.#settings.backup.recipients)
+    const { path, recipients } = this.#directory
+    return openBackup(path, name, recipients, withoutSecrets)
   }
 
   /** Streams a new backup. Only one may run at a time, because each reads the whole store. */
@@ -137,7 +146,8 @@ export class BackupManager {
    */
   async *#pages(): AsyncGenerator<string, void> {
     try {
-      for await (const page of streamBackup(this.#store)) {
+      const files = await withoutSecrets(await this.#packSettings())
+      for await (const page of streamBackup(this.#store, files)) {
         this.#lastReadAt = this.#clock.now()
         yield page
       }

@@ -13,8 +13,10 @@ export interface BackupFile {
   readonly root?: string | undefined
 }
 
-/** The only file of a scheduled backup: the packed shared settings and zones of its server. */
+/** The only file of a scheduled backup or a download: its server's shared settings and zones. */
 export const BUNDLE_PATH = '.shared-settings.json.gz'
+/** The directory for zone files that are not part of the settings directory. */
+export const ZONES_PATH = '.zones'
 
 const PREFIX = '{"path":'
 

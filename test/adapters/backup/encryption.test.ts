@@ -82,7 +82,10 @@ describe.skipIf(spawnSync('age', ['--version']).error !== undefined)('encrypted 
     const files = readSettingsFiles({ readFile, listDirectory }, join(dir, 'cairn.toml'))
     const sources = { ...files, env: {}, flags: [], readFile }
     const { settings } = resolveSettings(sources, { name: 'remote', cores: 2 })
-    await makeBackup({ settings, target: path, urls: [url] }, () => undefined)
+    await makeBackup(
+      { settings, rows: [], file: undefined, target: path, urls: [url] },
+      () => undefined,
+    )
     expect(execFileSync('age', ['-d', '-i', key, path], { encoding: 'utf8' })).toBe(PLAIN)
     expect(readdirSync(dir).toSorted()).toEqual([NAME, 'key'])
   })

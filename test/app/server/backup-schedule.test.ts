@@ -29,12 +29,14 @@ test('a schedule outlives its member, until that member starts without it', asyn
   }
   const c = await start('c', '04:00')
   const original = newTempDir()
-  await start('a', '03:17', original)
+  await start('a', '05:00', original)
+  // The default schedule displaces no other.
+  await start('d', '03:17')
   // A replacement has the same name, but another data directory.
   await start('a', 'off')
   const b = await start('b', 'off')
   await c.start(clock)
-  expect(await b.read()).toEqual({ time: '03:17', keep: 7 })
+  expect(await b.read()).toEqual({ time: '05:00', keep: 7 })
   await start('a', 'off', original)
   expect(await b.read()).toBeUndefined()
   await c.start(clock)

@@ -1,3 +1,4 @@
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { readCommand } from '../../../src/app/cli/parse-command.ts'
@@ -40,12 +41,13 @@ class Site implements AsyncDisposable {
   }
 
   async canLogIn(name: string, password: string): Promise<boolean> {
-    const url = `${this.server.url}/nacos/v1/auth/login?username=${name}&password=${password}`
+    const url = `${this.server.url}/login?username=${name}&password=${password}`
     return (await sendRequest(url, { method: 'POST' })).status === 200
   }
 
-  listAccess(): Promise<string> {
-    return this.run('user list', 'role list', 'key list', 'zone key list')
+  async listAccess(): Promise<readonly string[]> {
+    const tables = await this.run('user list', 'role list', 'key list', 'zone key list')
+    return tables.split('\n').toSorted()
   }
 
   async restore(words: string): Promise<string> {
@@ -101,17 +103,17 @@ test('a restore holds back what was taken away, also after many other changes', 
       '  the zone key dhcp',
     ])
     expect(output).toMatch(/--with-credentials.*\nrestored /)
-    expect(await site.listAccess()).toBe(after)
+    expect(await site.listAccess()).toEqual(after)
     expect(await site.canLogIn('ops', 'second-of-ops')).toBe(true)
     expect(await site.canLogIn('ops', 'first-of-ops')).toBe(false)
   }
 
   expect(await site.restore('old.backup --with-credentials')).toContain('  the user leaver')
-  expect(await site.listAccess()).toBe(before)
+  expect(await site.listAccess()).toEqual(before)
   expect(await site.canLogIn('ops', 'first-of-ops')).toBe(true)
   // What is valid now has not ended, whatever was recorded before.
   expect(await site.restore('old.backup')).not.toContain('holds back')
-  expect(await site.listAccess()).toBe(before)
+  expect(await site.listAccess()).toEqual(before)
 })
 
 test('users that an earlier restore has removed return, but not with an ended password', async () => {
@@ -164,9 +166,14 @@ test.skipIf(!hasEtcd)(
       listDirectory: () => [],
     })
     if (command.kind !== 'restore') throw new Error(JSON.stringify(command))
+    const refusal = restoreBackup({ ...command, ask: () => Promise.resolve('') }, () => undefined)
+    await expect(refusal).rejects.toThrow('cancelled')
+    expect(
+      readdirSync(join(folder, 'data')).filter((name) => /^re(?:store|placed)/.test(name)),
+    ).toEqual([])
     const lines: string[] = []
     const ask = async (): Promise<string> => {
-      expect(lines.slice(1)).toEqual(['  the user leaver', expect.stringContaining('--with-cred')])
+      expect(lines.slice(-2)).toEqual(['  the user leaver', expect.stringContaining('--with-cred')])
       await site.run('user delete apps')
       return 'y'
     }

@@ -23,7 +23,7 @@ test('backs up a running server or a data directory, and restores with no server
   const made = await runCairn(['backup', 'all.backup', `--server=${first.url}`], { folder })
   expect(made).toMatchObject({ code: 0, stderr: '' })
   expect(made.stdout).toMatch(
-    /^all\.backup: backup of http:\/\/127\.0\.0\.1:\d+, \d+ bytes\nnot included: settings .+\n$/,
+    /^all\.backup: backup of http:\/\/127\.0\.0\.1:\d+ and the shared settings.*\nnot included: secrets in/s,
   )
   const byPort = await runCairn(['backup', 'b', `--http.port=${first.http}`], { folder })
   expect(byPort).toMatchObject({ code: 0, stderr: '' })
@@ -32,13 +32,13 @@ test('backs up a running server or a data directory, and restores with no server
   const ofFolder = await runCairn(['backup', backupFile, port], { folder: first.folder })
   expect(ofFolder).toMatchObject({ code: 0, stderr: '' })
   expect(ofFolder.stdout).toMatch(
-    /one: backup of \.\/data, \d+ bytes\nnot included: settings .+\n$/,
+    /one: backup of \.\/data and \S+, \d+ bytes\nnot included: ephemeral .+\n$/,
   )
 
-  const restored = await runCairn(['restore', 'all.backup'], { folder })
+  const restored = await runCairn(['restore', 'all.backup', '--with-settings=false'], { folder })
   expect(restored).toEqual({
     code: 0,
-    stdout: 'restored 3 entries from all.backup to ./data\n',
+    stdout: expect.stringMatching(/\nrestored 3 entries from all.backup to \.\/data\n$/),
     stderr: '',
   })
   await expectReplaced(folder)
@@ -138,10 +138,10 @@ test('a backup can include the settings, which a restore only extracts to a new 
   const made = await run('backup', '--with-settings', 'all', ...flags)
   expect(made).toMatchObject({ code: 0, stderr: '' })
   expect(made.stdout).not.toContain('etc/data')
-  expect(made.stdout).toContain('not included: files outside etc, ephemeral instances')
+  expect(made.stdout).toContain('not included: ephemeral instances')
 
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')
-  const restored = await run('restore', 'all')
+  const restored = await run('restore', 'all', '--with-settings=false')
   expect(restored.stdout).toMatch(/^the settings in all are not restored.+\nrestored 3 entries/)
   expect(await run('restore', 'all', '--settings-to=etc')).toMatchObject({
     stderr: expect.stringContaining('etc already exists'),

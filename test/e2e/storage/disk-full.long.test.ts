@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { appendFileSync, rmSync } from 'node:fs'
+import { appendFileSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
@@ -43,6 +43,24 @@ async function untilRefused(url: string): Promise<string> {
   }
   return 'all were taken'
 }
+
+test.skipIf(!canMount)(
+  'a scheduled backup leaves a tenth of the disk free, and the older backups',
+  async () => {
+    const old = 'cairn-2020-01-01T03-17-00Z.backup'
+    const disk = 'mkdir disk && mount -t tmpfs -o size=10m none disk && head -c 9216000 /dev/zero'
+    const wrapper = [...inOwnMounts(`${disk} >disk/${old} && exec "$@"`), 'sh']
+    const flags = ['--backup.dir=../disk', '--backup.keep=1']
+    await using server = await TestServer.start({ wrapper, flags, makesBackups: true })
+    // The disk has 1.2 MiB free, of which the backup of these configs would take half.
+    for (let i = 0; i < 10; i++) {
+      const body = new URLSearchParams({ dataId: `c${i}`, group: 'g', content: 'x'.repeat(60_000) })
+      await sendRequest(server.url + CONFIGS, { method: 'POST', body })
+    }
+    expect((await server.logged('backup_failed'))['message']).toContain('less than 1 MiB free')
+    expect(readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'disk'))).toEqual([old])
+  },
+)
 
 test.skipIf(!canMount)(
   'a full disk rejects only durable writes, until there is space again',

@@ -36,9 +36,9 @@ test.skipIf(!hasAge)('backups are encrypted, and a restore keeps the audit trail
   expect(await cairn('config export a.zip --from-backup api.backup --identity key')).toMatch(
     /a\.zip/,
   )
-  expect(await cairn(`restore cli.backup --identity key ${flags.join(' ')}`)).toMatch(
-    /the user leaver\n {2}the API key \S+ of leaver/,
-  )
+  expect(
+    await cairn(`restore cli.backup --identity key --with-credentials ${flags.join(' ')}`),
+  ).toMatch(/the user leaver\n {2}the API key \S+ of leaver/)
   const starts = globSync(`${folder}/**/*.backup`).map((path) =>
     readFileSync(path, 'latin1').slice(0, 4),
   )

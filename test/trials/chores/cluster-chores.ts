@@ -26,7 +26,7 @@ function rejoin(site: ChoreSite): void {
 /** Makes a backup, and returns the step that restores the backup. */
 function backUp(site: ChoreSite, file: string): Step {
   const { greeting, manual } = site
-  site.enter('b', manual.quote(BACKUP, 'cairn backup', `${file} --with-settings`))
+  site.enter('b', manual.quote(BACKUP, 'cairn backup', file))
   const restore = manual.quote(BACKUP, 'cairn restore', `${file} --yes`)
   return () => changeConfig(site, greeting, () => site.enter('b', restore))
 }

@@ -84,7 +84,7 @@ for (const name of NAMES) await machines.destroy(name)
 await bootAll()
 on('a', `echo ${backup} | base64 -d >cairn.backup; ${saveIdentity}`)
 follow('All hosts are lost', (script) =>
-  script.replace('--with-settings', '$& --identity backup.key'),
+  script.replace('restore cairn.backup', '$& --identity backup.key'),
 )
 expectServing(key)
 

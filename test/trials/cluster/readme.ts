@@ -98,7 +98,7 @@ assert.match(follow('Form a cluster'), /tolerates no failure[^]*tolerates the lo
 assert.match(follow('Connect clients'), /^10\.9\.0\.7$/m)
 expectCluster('c', 'a', 'b')
 // Only a makes backups, from its next restart.
-machines.do('a', `printf '[backup]\\ntime = "03:17"\\n' >/etc/cairn/conf.d/backup.toml`)
+machines.do('a', `printf '[backup]\\ntime = "04:17"\\n' >/etc/cairn/conf.d/backup.toml`)
 // The floating address stays set during the following changes of members.
 followClientsPage(machines, installed)
 
@@ -114,7 +114,7 @@ machines.do(
 )
 assert.doesNotMatch(machines.do('b', 'cairn cluster status'), /backup/)
 replace('a')
-assert.match(follow('Replace a member'), /backup.time = "03:17"[^]*tolerates the loss of 1/)
+assert.match(follow('Replace a member'), /backup.time = "04:17"[^]*tolerates the loss of 1/)
 expectCluster('a', 'b', 'c')
 machines.do('a', 'systemctl is-active cairn-keepalived')
 awaitHolder(machines, [...NAMES, 'd'])
@@ -164,7 +164,7 @@ follow('All hosts are lost')
 expectCluster('c', 'a', 'b')
 awaitHolder(machines, NAMES)
 assert.equal(machines.do('c', 'dig +short @10.0.0.2 ns.saved.test'), '192.0.2.1\n')
-assert.match(machines.do('c', 'cairn user list; cairn settings'), /apps[^]*"03:17"/)
+assert.match(machines.do('c', 'cairn user list; cairn settings'), /apps[^]*"04:17"/)
 
 machines.do('a', 'cairn cluster remove c')
 retry(() => assert.notEqual(machines.run('c', 'systemctl is-active cairn').status, 0), 30_000)

@@ -1,15 +1,14 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import { findServerPath } from '../../../adapters/files/server-user.ts'
-import { readSettingsDirectory } from '../../../adapters/backup/settings-files.ts'
 import {
   writeBackup,
   type BackupWriteOptions,
   type BackupWriteResult,
 } from '../../../adapters/backup/write-backup.ts'
 import { copyStore } from '../../../adapters/sqlite/copy-store.ts'
-import type { BackupFile } from '../../../core/store/backup-files.ts'
+import { BUNDLE_PATH, type BackupFile } from '../../../core/store/backup-files.ts'
 import { CairnError, systemErrorCode } from '../../../kernel/errors.ts'
 import { localServerFirst, withKey } from '../../server/operator-key.ts'
 import { errorWithAdvice, fetchWithKey } from '../../remote/api-client.ts'
@@ -21,7 +20,9 @@ import { ServerList } from '../../remote/server-list.ts'
 import { displayUrl, routeUrl } from '../../remote/server-url.ts'
 import { rejectForeignResponse } from '../../remote/foreign-response.ts'
 import { localServerUrl } from '../local-server-url.ts'
-import { FILES_DIRECTORY } from '../../settings/secret-files.ts'
+import { unpackBundle } from '../../settings/shared-bundle.ts'
+import type { LocalSettings } from '../command-types.ts'
+import { findSettingsFile, readHostFiles, type HostFiles } from './host-files.ts'
 import type { RemoteResponse } from '../../remote/http-client.ts'
 import { makeScratchDirectory } from './scratch-directory.ts'
 import { backUpOwnCopy, backUpWithoutServer, type SourcedBackup } from './stopped-member.ts'
@@ -34,95 +35,73 @@ export interface BackupArgs {
 
 export type PrintLine = (line: string) => void
 
-interface MakeBackupArgs extends BackupArgs, Omit<BackupWriteOptions, 'recipients'> {
+interface DataBackupArgs extends BackupArgs, Omit<BackupWriteOptions, 'recipients'> {
   /** The servers from `--server`. Without any, the local server is backed up. */
   readonly urls: readonly string[]
-  /** The settings directory to include, if any. */
-  readonly settingsDir?: string | undefined
+  /** Returns the files to include if no server runs, and `files` is undefined. */
+  readonly readFiles?: () => readonly BackupFile[]
   /** True if a stopped member's own files are wanted, even if its cluster responds. */
   readonly isOwnCopy?: boolean
 }
 
+interface MakeBackupArgs extends LocalSettings, Pick<DataBackupArgs, 'target' | 'urls'> {
+  /** The value of `--with-settings`. Undefined without that flag. */
+  readonly withSettings?: boolean | undefined
+}
+
 const NEVER_INCLUDED = 'ephemeral instances and service history'
 
-/** Implements `cairn backup FILE`, and reports what the backup leaves out. */
+/**
+ * Implements `cairn backup FILE`, and reports what the backup leaves out.
+ *
+ * On a host that has a settings file, the settings come from that host's files. Otherwise, the
+ * backup keeps those that the server sends, because only the server knows its flags.
+ */
 export async function makeBackup(
   args: MakeBackupArgs,
   print: PrintLine,
 ): Promise<BackupWriteResult> {
-  const { target, settingsDir, settings } = args
+  const { target, withSettings, urls } = args
   if (isMissing(dirname(target))) {
     throw new CairnError('not_found', `cannot write the backup: ${dirname(target)} does not exist`)
   }
-  if (settingsDir === undefined) {
-    const { source, warnings = [], ...written } = await backUpData(args)
-    for (const warning of warnings) print(warning)
-    print(`${target}: ${kindOf(written)} of ${source}, ${written.bytes} bytes`)
-    print(`not included: settings and zone files (see --with-settings), ${NEVER_INCLUDED}`)
-    return written
+  let included: Omit<HostFiles, 'files'> | undefined
+  const readFiles = (): readonly BackupFile[] => {
+    const read = readHostFiles(args, target, withSettings === true)
+    included = read
+    return read.files
   }
-  const { dataDir } = settings.server
-  // Once the members hold the CA key, the copy from `cairn cluster init` needs no backup.
-  const caKey = existsSync(memberPaths(dataDir).caKey) ? [join(settingsDir, 'cluster/ca.key')] : []
-  const { files, skipped } = readSettingsDirectory(settingsDir, [dataDir, target, ...caKey])
-  const root = resolve(settingsDir)
-  const all = addSharedFiles(files, dataDir).map(({ path, mode, base64 }) => ({
-    path,
-    mode,
-    base64,
-    root,
-  }))
-  const { source, warnings = [], ...written } = await backUpData({ ...args, files: all })
+  const onFile = ({ path, base64 = '' }: BackupFile): void => {
+    if (path === BUNDLE_PATH) included ??= describeDownload(base64)
+  }
+  const isOnServer = urls.length === 0 && findSettingsFile(args) !== undefined
+  const files = withSettings === false ? [] : isOnServer ? readFiles() : undefined
+  const backup = await backUpData({ ...args, files, readFiles, onFile })
+  const { source, warnings = [], ...written } = backup
+  const { subject, notes = ['not included: settings and zone files'] } = included ?? {}
+  const sources = subject === undefined ? source : `${source} and ${subject}`
   for (const warning of warnings) print(warning)
-  print(`${target}: ${kindOf(written)} of ${source} and ${settingsDir}, ${written.bytes} bytes`)
-  print(`not included: files outside ${settingsDir}, ${NEVER_INCLUDED}`)
-  for (const path of [...skipped, ...pathsOutside(settingsDir, settings)]) {
-    // The backup has the data, although it lacks the directory's files.
-    if (resolve(path) !== resolve(dataDir)) print(`not included: ${path}`)
-  }
-  if (settings.backup.recipients.length === 0 && findServerPath(dirname(target)) !== undefined) {
-    print(
-      `warning: the server's user owns ${target}, and can read every file of ${settingsDir} in ` +
-        "it, even root's. Write it to another directory, or set backup.recipients.",
-    )
-  }
+  print(`${target}: ${kindOf(written)} of ${sources}, ${written.bytes} bytes`)
+  print(`not included: ${NEVER_INCLUDED}`)
+  for (const note of notes) print(note)
   return written
+}
+
+function describeDownload(packed: string): Omit<HostFiles, 'files'> {
+  const lacking = ["secrets in settings, TLS files and the host's own settings"]
+  const notes = [...lacking, ...unpackBundle(packed).omitted].map((it) => `not included: ${it}`)
+  return { subject: 'the shared settings and zone files', notes }
 }
 
 function kindOf({ isEncrypted }: BackupWriteResult): string {
   return isEncrypted ? 'encrypted backup' : 'backup'
 }
 
-/** Adds the secrets that `join` and `sync` have put into the data directory. */
-function addSharedFiles(files: readonly BackupFile[], dataDir: string): readonly BackupFile[] {
-  const directory = join(dataDir, FILES_DIRECTORY)
-  if (!existsSync(directory)) return files
-  const added = [{ path: '', mode: 0o700 }, ...readSettingsDirectory(directory, []).files].map(
-    ({ path, mode, base64 }: BackupFile) => ({ path: join(FILES_DIRECTORY, path), mode, base64 }),
-  )
-  // The settings directory may hold older copies, from an extracted backup.
-  return [...new Map([...files, ...added].map((file) => [file.path, file])).values()]
-}
-
-/** Returns the zone directory and the TLS and secret files that are not below `directory`. */
-function pathsOutside(directory: string, settings: Settings): readonly string[] {
-  const { server, dns, http, grpc, oidc, bridge, notify } = settings
-  const secrets = [
-    oidc.clientSecretFile,
-    ...bridge.map(({ passwordFile }) => passwordFile),
-    ...notify.map(({ secretFile }) => secretFile),
-  ].filter((path) => dirname(path) !== resolve(server.dataDir, FILES_DIRECTORY))
-  const pairs = [http, grpc, dns].flatMap(({ tlsCert, tlsKey }) => [tlsCert, tlsKey])
-  return [...new Set([dns.zonesDir, ...pairs, ...secrets])].filter(
-    (path) => path !== '' && existsSync(path) && relative(directory, path).startsWith('../../'),
-  )
-}
-
 /**
  * Downloads a backup from the running server, or reads the data directory if no local server is
  * running.
  */
-export async function backUpData(args: MakeBackupArgs): Promise<SourcedBackup> {
+export async function backUpData(args: DataBackupArgs): Promise<SourcedBackup> {
   const addKey = (url: string): string => withKey(url, args.settings, process.env)
   if (args.urls.length > 1) {
     return downloadFromAny(new ServerList(localServerFirst(args.urls, addKey), addKey), args)
@@ -135,7 +114,8 @@ export async function backUpData(args: MakeBackupArgs): Promise<SourcedBackup> {
   const path = join(dataDir, DURABLE_DB_FILE)
   if (!isServerGiven) checkDirAccess(dataDir, constants.R_OK | constants.X_OK)
   const isLocal = !isServerGiven && existsSync(path)
-  const options = { ...args, recipients: args.settings.backup.recipients }
+  const files = args.files ?? (isServerGiven ? undefined : args.readFiles?.())
+  const options = { ...args, files, recipients: args.settings.backup.recipients }
   if (!isLocal) {
     const clusterFiles = [memberPaths(dataDir).etcd, join(dataDir, REPLICA_DB_FILE)]
     if (!isServerGiven && clusterFiles.some((file) => existsSync(file))) {
@@ -160,9 +140,9 @@ export async function backUpData(args: MakeBackupArgs): Promise<SourcedBackup> {
  * Encrypts for the server's recipients, or else for those in this host's settings. With settings
  * files, the host's come first, because the server must not choose who can read root's files.
  */
-function saveDownload(download: BackupDownload, args: MakeBackupArgs): Promise<BackupWriteResult> {
+function saveDownload(download: BackupDownload, args: DataBackupArgs): Promise<BackupWriteResult> {
   const lists = [download.recipients, args.settings.backup.recipients]
-  if (args.settingsDir !== undefined) lists.reverse()
+  if ((args.files?.length ?? 0) > 0) lists.reverse()
   const recipients = lists.find(({ length }) => length > 0) ?? []
   return writeBackup(download.text, args.target, { ...args, recipients })
 }
@@ -177,7 +157,7 @@ function makeScratch({ target, settings }: BackupArgs): Disposable & { readonly 
   return makeScratchDirectory(isSafe ? `${target}.part-` : join(tmpdir(), 'cairn-backup-'))
 }
 
-function downloadFromAny(servers: ServerList, args: MakeBackupArgs): ReturnType<typeof backUpData> {
+function downloadFromAny(servers: ServerList, args: DataBackupArgs): ReturnType<typeof backUpData> {
   const download = async (url: string, signal: AbortSignal): ReturnType<typeof backUpData> => {
     const source = displayUrl(url)
     const fetched = await fetchBackup(url, source, signal)

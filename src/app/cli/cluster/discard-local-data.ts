@@ -4,7 +4,7 @@ import { renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
 import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
 import { isDamagedError } from '../../../adapters/sqlite/database.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
-import { makeBackup } from '../backup/make-backup.ts'
+import { backUpData } from '../backup/make-backup.ts'
 import { memberPaths } from '../../cluster/member-paths.ts'
 import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE, REPLICA_DB_FILE } from '../../server/storage.ts'
@@ -65,10 +65,14 @@ export function moveEtcdData(dataDir: string): void {
 async function backUpAndCount(settings: Settings, target: string): Promise<number> {
   try {
     const summary = new BackupSummary()
-    await makeBackup(
-      { settings, target, urls: [], isOwnCopy: true, onEntry: (entry) => summary.add(entry) },
-      () => undefined,
-    )
+    await backUpData({
+      settings,
+      target,
+      urls: [],
+      files: [],
+      isOwnCopy: true,
+      onEntry: (entry) => summary.add(entry),
+    })
     return summary.count
   } catch (error) {
     if (error instanceof CairnError && error.code === 'not_found') return 0

@@ -84,11 +84,11 @@ export async function extractSettings(
   if (isMissing(target)) throw new CairnError('not_found', `${target} does not exist`)
   const files = await readBackupFiles(target, identity)
   if (files.length === 0) {
-    throw new CairnError('not_found', `${target} was made without --with-settings`)
+    throw new CairnError('not_found', `${target} has no settings`)
   }
   if (files.some(({ path }) => path === BUNDLE_PATH)) {
     const advice = 'restore its shared settings and zones with --with-settings'
-    throw new CairnError('not_found', `${target} is a scheduled backup: ${advice}`)
+    throw new CairnError('not_found', `${target} is a scheduled backup or a download: ${advice}`)
   }
   extractFiles(files, directory)
   print(`extracted the settings from ${target} to ${directory}; no data was restored`)

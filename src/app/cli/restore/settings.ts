@@ -7,22 +7,23 @@ import { frameBackup } from '../../../adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../adapters/backup/write-backup.ts'
 import { zoneNameOf } from '../../../adapters/dns/zone-files.ts'
 import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
-import { BUNDLE_PATH, type BackupFile } from '../../../core/store/backup-files.ts'
+import { BUNDLE_PATH, ZONES_PATH, type BackupFile } from '../../../core/store/backup-files.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asString, parseJson } from '../../../kernel/json.ts'
 import { readHostFacts } from '../../host-facts.ts'
 import { scheduleOf } from '../../server/backup-schedule.ts'
-import { readNamedFile } from '../../server/shared-settings.ts'
-import { editSettings } from '../../settings/edit.ts'
 import { DEFAULT_FILE, listDirectory, readSettingsFiles } from '../../settings/files.ts'
 import { listUnknownKeys } from '../../settings/list.ts'
 import { currentKeyOf, listOldKeys } from '../../settings/old-keys.ts'
 import { resolveSettings, type SettingsResult } from '../../settings/read.ts'
-import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
+import { FILES_DIRECTORY } from '../../settings/secret-files.ts'
 import { unpackBundle, type BundledZone, type SharedBundle } from '../../settings/shared-bundle.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import { replacedBackupPath, restoreBackup, type RestoreArgs } from './restore-backup.ts'
-import { findZonesDir, prepareInstall } from '../cluster/install-shared-settings.ts'
+import { dependentsOf } from '../../settings/redacted-bundle.ts'
+import { exportSharedSettings, findSettingsFile } from '../backup/host-files.ts'
+import { needsSettings } from './new-host.ts'
+import { findZonesDir, installZones, prepareInstall } from '../cluster/install-shared-settings.ts'
 import { listUncopied } from '../cluster/join-advice.ts'
 import type { LocalSettings } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
@@ -38,6 +39,38 @@ interface SavedSettings {
 /** The contents of a backup's files in Base64, by their path within the settings directory. */
 type SavedFiles = ReadonlyMap<string, string>
 
+/** Implements `cairn restore FILE`. Without `--with-settings`, only a new host gets the settings. */
+export async function runRestore(
+  args: LocalSettings & RestoreArgs & { readonly withSettings: boolean | undefined },
+  print: (line: string) => void,
+): Promise<void> {
+  if (args.withSettings === true) return restoreWithSettings(args, print)
+  if (args.withSettings === false || !(await needsSettings(args))) await restoreBackup(args, print)
+  else if (findSettingsFile(args) === undefined) await restoreWithZones(args, print)
+  else await restoreWithSettings(args, print)
+}
+
+/** Restores a server that takes its settings from flags, which no command can change. */
+async function restoreWithZones(
+  args: LocalSettings & RestoreArgs,
+  print: (line: string) => void,
+): Promise<void> {
+  const saved = readSavedSettings(await readBackupFiles(args.target, args.identity), DEFAULT_FILE)
+  const bundle = keepOwnZones(saved.bundle, args)
+  await restoreBackup({ ...args, replacedFiles: [] }, print)
+  const isKept = (zone: string): boolean => bundle.omitted.includes(zone)
+  const keys = Object.keys({ ...bundle.values, ...bundle.contents })
+  const lines = [
+    ...installZones(bundle, findZonesDir(args), isKept),
+    ...saved.warnings.map((warning) => `warning: ${warning}`),
+  ]
+  if (keys.length > 0) {
+    const advice = 'To get them, restore again with --config FILE --with-settings'
+    lines.push(`warning: not restored without a settings file: ${keys.join(', ')}. ${advice}`)
+  }
+  for (const line of lines) print(sanitizeForTerminal(line))
+}
+
 /**
  * Implements `cairn restore FILE --with-settings`. If the backup has unknown keys, restores
  * everything else and then throws, so that a script notices that the restore is incomplete.
@@ -46,7 +79,8 @@ export async function restoreWithSettings(
   args: LocalSettings & RestoreArgs,
   print: (line: string) => void,
 ): Promise<void> {
-  const { settings, file, target, identity } = args
+  const { settings, target, identity } = args
+  const file = findSettingsFile(args)
   if (file === undefined) {
     throw new CairnError('not_found', 'there is no settings file to change: use --config FILE')
   }
@@ -71,31 +105,6 @@ export async function restoreWithSettings(
     `the backup has settings that this version does not know: ${keys}; the rest was restored. ` +
       'To see their values, extract the settings with --settings-to DIR',
   )
-}
-
-/**
- * Returns a settings directory with only this host's shared settings. The real directory may hold
- * root's secrets, which must not get into a backup that the server's user owns.
- */
-function exportSharedSettings({ settings, rows }: LocalSettings): readonly BackupFile[] {
-  const values: Record<string, string> = {}
-  const files: BackupFile[] = [{ path: FILES_DIRECTORY, mode: 0o700, base64: undefined }]
-  for (const { key, formatted, shared, origin } of rows) {
-    if (shared?.isDefault !== false) continue
-    const path = join(FILES_DIRECTORY, key)
-    const copy = join(settings.server.dataDir, path)
-    if (shared.rule === 'value') {
-      // A secret whose file is lost must not pass for an empty one.
-      values[key] = origin === 'default' ? formatSecretReference(copy) : formatted
-      continue
-    }
-    values[key] = JSON.stringify(copy)
-    const base64 = readNamedFile(formatted)
-    if (base64 !== undefined) files.push({ path, mode: 0o600, base64 })
-  }
-  const path = basename(DEFAULT_FILE)
-  const text = editSettings(path, '# The shared settings before a restore.\n', values)
-  return [...files, { path, mode: 0o600, base64: Buffer.from(text).toString('base64') }]
 }
 
 function readScheduledSettings(packed: string): SavedSettings {
@@ -167,7 +176,8 @@ function readSavedSettings(files: readonly BackupFile[], settingsFile: string): 
       warnings.push(`the backup lacks ${path}; not restored: ${dependentsOf(key).join(', ')}`)
     } else contents[key] = base64
   }
-  const zonesDir = locate(settings.dns.zonesDir)
+  const hasOutsideZones = files.some(({ path }) => path === ZONES_PATH)
+  const zonesDir = hasOutsideZones ? ZONES_PATH : locate(settings.dns.zonesDir)
   if (zonesDir === undefined)
     warnings.push(`the backup lacks ${settings.dns.zonesDir}; no zone files were restored`)
   const zones = zonesDir === undefined ? [] : readZones(saved, zonesDir)
@@ -193,22 +203,18 @@ function subjectOf({ what }: SettingsError): string {
   return currentKeyOf(what.split(': ', 1)[0] ?? '')
 }
 
-/** Returns the settings that must not take effect without the file that `key` names. */
-function dependentsOf(key: string): readonly string[] {
-  // Without keys, transfers would need no signature.
-  if (key === 'dns.tsig_keys_file') return [key, 'dns.transfer_allow', 'dns.secondaries']
-  return [key.slice(0, key.lastIndexOf('.'))]
-}
-
 function resolveSaved(
   saved: SavedFiles,
   ownName: string,
   read: (path: string) => string | undefined,
 ): SettingsResult {
-  const main = [ownName, basename(DEFAULT_FILE)].find((name) => saved.has(name))
+  // The former host may have given its only settings file another name.
+  const candidates = [...saved.keys()].filter((name) => /^[^/]+\.toml$/.test(name))
+  const names = [ownName, basename(DEFAULT_FILE), ...(candidates.length === 1 ? candidates : [])]
+  const main = names.find((name) => saved.has(name))
   if (main === undefined) {
     const missing = saved.size === 0 ? 'settings' : ownName
-    const message = `the backup has no ${missing}; restore its data without --with-settings`
+    const message = `the backup has no ${missing}; restore its data with --with-settings=false`
     throw new CairnError('not_found', message)
   }
   const { errors, ...files } = readSettingsFiles(
@@ -228,7 +234,8 @@ function resolveSaved(
     result.rows.some(({ key, shared }) => shared !== undefined && key === subjectOf(mistake))
   const [error] = [...errors, ...result.mistakes.filter(isShared)]
   if (error === undefined) return result
-  const advice = 'extract the settings with --settings-to DIR, and restore the data alone'
+  const advice =
+    'extract the settings with --settings-to DIR, and restore the data with --with-settings=false'
   throw invalid(`in the backup, ${error.where} ${error.what}; ${advice}`)
 }
 
@@ -274,16 +281,11 @@ function describeRestore(
   { bundle, warnings }: SavedSettings,
   local: LocalSettings,
 ): readonly string[] {
-  const hasOwnTime = local.rows.some((row) => row.key === 'backup.time' && row.origin !== 'default')
-  const schedule = hasOwnTime ? scheduleOf(local.settings) : bundle.schedule
   const uncopied = listUncopied(bundle, local.rows)
   return [
     changes.length === 0 ? 'The shared settings and zones already match.' : 'Restored:',
     ...changes.map((change) => `  ${change}`),
     ...warnings.map((warning) => `warning: ${warning}`),
-    ...(schedule === undefined
-      ? ['warning: this host has no backup schedule; set backup.time']
-      : []),
     ...(uncopied.length > 0 ? ['Not restored. Set those that this host needs:', ...uncopied] : []),
     ...nextSteps(bundle, local),
   ].map((line) => sanitizeForTerminal(line))

@@ -8,7 +8,11 @@ export const backupTexts = defineTexts(
     download: 'Download',
     location: (count: number, directory: string) =>
       `${plural(count, 'backup', 'backups')} stored in ${directory}.`,
-    none: 'To enable daily backups, set backup.time = "03:17" in the settings file.',
+    none: 'Daily backups are off. To get them, remove backup.time = "off" from the settings.',
+    contents:
+      'A download has the data, the zone files and the shared settings. It lacks TLS files and ' +
+      'the settings that hold secrets. To get those too, run sudo cairn backup FILE on the ' +
+      'server. To restore a backup, run sudo cairn restore FILE.',
   },
   {
     title: '备份',
@@ -16,6 +20,10 @@ export const backupTexts = defineTexts(
     now: '当前数据',
     download: '下载',
     location: (count, directory) => `${directory} 中保留了 ${count} 个备份。`,
-    none: '如需每天自动备份，请在设置文件中添加 backup.time = "03:17"。',
+    none: '每日备份已关闭。如需开启，请从设置中删除 backup.time = "off"。',
+    contents:
+      '下载的备份包含数据、区域文件和共享设置，不含 TLS 文件和带有密钥的设置。' +
+      '如需包含它们，请在服务器上运行 sudo cairn backup FILE。' +
+      '恢复备份请运行 sudo cairn restore FILE。',
   },
 )

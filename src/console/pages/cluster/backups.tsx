@@ -39,7 +39,8 @@ export function BackupPanel() {
       <QueryResult query={query}>
         {({ count, folder, dailyAt }) => (
           <p class="foot">
-            {count > 0 && texts.location(count, folder)} {dailyAt === null && texts.none}
+            {texts.contents} {count > 0 && texts.location(count, folder)}{' '}
+            {dailyAt === null && texts.none}
           </p>
         )}
       </QueryResult>

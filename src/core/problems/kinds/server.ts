@@ -465,7 +465,7 @@ export const SERVER_PROBLEMS: ProblemTable<
   backup_overdue: {
     label: 'A backup is missing',
     severity: 'warning',
-    meaning: '`backup.time` is set, and the last backup has failed or is an hour late.',
+    meaning: 'The last daily backup has failed or is an hour late.',
     effect: 'A restore would lose all changes since the last backup.',
     alert: 'CairnBackupFailed',
     describe: ({ on }) => ({

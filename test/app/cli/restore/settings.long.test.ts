@@ -24,12 +24,13 @@ import { resolveSettings } from '../../../../src/app/settings/read.ts'
 import { packBundle, type SharedBundle } from '../../../../src/app/settings/shared-bundle.ts'
 import { BUNDLE_PATH } from '../../../../src/core/store/backup-files.ts'
 import { newTempDir } from '../../../contracts/temp-dir.ts'
+import { EtcdProcess, hasEtcd, NO_ETCD } from '../../../support/etcd-process.ts'
 import { freePort } from '../../../support/free-port.ts'
 import { runCairn } from '../../../support/server.ts'
 
 const NAME = 'cairn-2026-12-01T03-17-00Z.backup'
 const MEMBER = {
-  'cairn.toml': '[dns]\nzones_dir = "/etc/cairn/zones"\nttl = "7s"\n[backup]\ntime = "03:17"\n',
+  'cairn.toml': '[dns]\nzones_dir = "/etc/cairn/zones"\nttl = "7s"\n[backup]\ntime = "04:17"\n',
   'conf.d/cluster.toml': `[server]\nname = "b"\nlisten = ["10.0.0.2"]\n[log]\nlevel = "warn"
 [cluster]\nmembers = ["b=10.0.0.2"]\netcd = ["https://10.0.0.2:2379"]\nfloating_address = "10.0.0.53"`,
   'conf.d/hook.toml':
@@ -103,7 +104,7 @@ test("a member's backup gives a standalone server with its zones, shared setting
   expect(load().settings).toMatchObject({
     server: { name: 'new', listen: ['127.0.0.1', '::1'] },
     cluster: { etcd: [], floatingAddress: '10.0.0.53' },
-    backup: { time: { hour: 3, minute: 17 } },
+    backup: { time: { hour: 4, minute: 17 } },
   })
   expect(readdirSync(join(dir, 'zones'))).toEqual(['a.test.zone', 'hosts', 'own.test.zone'])
   expect(existsSync(join(dir, 'etcd.yaml'))).toBe(false)
@@ -115,7 +116,7 @@ test('secrets that were copied into the data directory survive the next backup a
   const second = bareHost()
   await first.restore(await backupOf(MEMBER))
   const target = join(newTempDir(), NAME)
-  await makeBackup({ ...first.load(), target, urls: [], settingsDir: first.dir }, () => undefined)
+  await makeBackup({ ...first.load(), target, urls: [], withSettings: true }, () => undefined)
   await second.restore(target)
   const [webhook] = second.load().settings.notify
   expect(webhook).toMatchObject({
@@ -144,7 +145,7 @@ test.each([
   expect(existsSync(join(dir, 'data'))).toBe(false)
 })
 
-test("a scheduled backup keeps a host's own schedule, and its download lacks the settings", async () => {
+test("a scheduled backup keeps a host's own schedule, and a download can lack the settings", async () => {
   const schedule = { time: '03:17', keep: 3 }
   const packed = await packBundle({
     values: { 'dns.fail_open': 'false' },
@@ -197,13 +198,11 @@ test('settings that would be invalid stop a restore before it replaces data', as
   expect(existsSync(join(dir, 'data'))).toBe(false)
 })
 
-test('a restore warns of omitted and broken zones, and of a missing schedule', async () => {
+test('a restore warns of omitted and broken zones', async () => {
   const { restore } = bareHost()
   const zones = [{ zone: 'b.test.', files: { 'b.test.zone': '' }, isBroken: true }]
   const backup = await scheduledBackupOf({ omitted: ['a.test.'], zones })
-  expect(await restore(backup)).toMatch(
-    /lacks a.test.\n.*b.test. had errors.*\n.*no backup schedule/,
-  )
+  expect(await restore(backup)).toMatch(/lacks a.test.\n.*b.test. had errors/)
   expect(await restore(await backupOf(MEMBER))).not.toContain('no backup schedule')
   expect(await restore(backup)).not.toContain('no backup schedule')
 })
@@ -229,34 +228,38 @@ test('zones are restored although the settings directory has another path', asyn
   const fresh = bareHost()
   await old.restore(await backupOf(MEMBER))
   const target = join(newTempDir(), NAME)
-  await makeBackup({ ...old.load(), target, urls: [], settingsDir: old.dir }, () => undefined)
+  await makeBackup({ ...old.load(), target, urls: [], withSettings: true }, () => undefined)
   expect(await fresh.restore(target)).not.toContain('lacks')
   expect(readdirSync(join(fresh.dir, 'zones'))).toContain('a.test.zone')
 })
 
-test("a restore into a cluster needs the member's directory and the operator's consent", async () => {
-  const { dir, load, parse } = bareHost(
-    `[cluster]\netcd = ["http://127.0.0.1:${await freePort()}"]`,
-  )
-  const target = await backupOf({})
-  const restore = (...flags: string[]) => {
-    const command = parse('restore', target, ...flags)
-    if (command.kind !== 'restore') throw new Error(JSON.stringify(command))
-    return restoreBackup({ ...command, ask: () => Promise.resolve('') }, () => undefined)
-  }
-  // The member has never started.
-  await expect(restore()).rejects.toThrow('cancelled')
-  await expect(restore(`--server.data-dir=${dir}/data/`)).rejects.toThrow('cancelled')
-  mkdirSync(join(dir, 'copy'))
-  writeFileSync(join(dir, 'copy', REPLICA_DB_FILE), '')
-  const copy = `--server.data-dir=${dir}/copy`
-  await expect(restore(copy)).rejects.toThrow('is not the data directory of its member')
-  const etcd = `--cluster.etcd=${load().settings.cluster.etcd.join()}`
-  await expect(restore(copy, etcd)).rejects.toThrow('cancelled')
-  expect(parse('restore', NAME)).toMatchObject({ mayAsk: true })
-  for (const flag of ['-y', '--yes'])
-    expect(parse('restore', flag, NAME)).toMatchObject({ mayAsk: false })
-})
+test.skipIf(!hasEtcd)(
+  `a restore into a cluster needs the member's directory and the operator's consent ${NO_ETCD}`,
+  async () => {
+    await using server = await EtcdProcess.start()
+    const { dir, load, parse } = bareHost(
+      `[http]\nport = ${await freePort()}\n[cluster]\netcd = ["${server.url}"]`,
+    )
+    const target = await backupOf({})
+    const restore = (...flags: string[]) => {
+      const command = parse('restore', target, ...flags)
+      if (command.kind !== 'restore') throw new Error(JSON.stringify(command))
+      return restoreBackup({ ...command, ask: () => Promise.resolve('') }, () => undefined)
+    }
+    // The member has never started.
+    await expect(restore()).rejects.toThrow('cancelled')
+    await expect(restore(`--server.data-dir=${dir}/data/`)).rejects.toThrow('cancelled')
+    mkdirSync(join(dir, 'copy'))
+    writeFileSync(join(dir, 'copy', REPLICA_DB_FILE), '')
+    const copy = `--server.data-dir=${dir}/copy`
+    await expect(restore(copy)).rejects.toThrow('is not the data directory of its member')
+    const etcd = `--cluster.etcd=${load().settings.cluster.etcd.join()}`
+    await expect(restore(copy, etcd)).rejects.toThrow('cancelled')
+    expect(parse('restore', NAME)).toMatchObject({ mayAsk: true })
+    for (const flag of ['-y', '--yes'])
+      expect(parse('restore', flag, NAME)).toMatchObject({ mayAsk: false })
+  },
+)
 
 test("the environment may name a member's only data directory, as in the container image", () => {
   const env = { CAIRN_SERVER_DATA_DIR: newTempDir() }

@@ -53,9 +53,8 @@ async function expectMarkOnlyInAuditLog(server: TestServer): Promise<void> {
   await server.stop()
   const rows = [...readRows(server)].filter((row) => row.includes(MARK))
   expect(rows).not.toEqual([])
-  const isAudit = (row: string): boolean =>
-    row.includes(AUDIT_PREFIX) || row.includes(REVOCATION_PREFIX)
-  expect.soft(rows.filter((row) => !isAudit(row))).toEqual([])
+  const logs = [AUDIT_PREFIX, REVOCATION_PREFIX]
+  expect.soft(rows.filter((row) => !logs.some((prefix) => row.includes(prefix)))).toEqual([])
 }
 
 /** Adds a bridge to the settings, lets it import and export a service, and removes it. */

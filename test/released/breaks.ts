@@ -193,6 +193,16 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   {
+    upgradeStep: 'If others may read the files of `cairn backup`, encrypt them',
+    transcript: [
+      {
+        command: 'cairn backup cairn.backup',
+        before: ', N bytes\nnot included: settings and zone files (see --with-settings),',
+        after: ' and the shared settings and zone files, N bytes\nnot included:',
+      },
+    ],
+  },
+  {
     upgradeStep: 'If a script deletes a zone that has records, add `--delete-records`',
     transcript: [
       {

@@ -123,9 +123,11 @@ async function* readForDownload(
 ): BackupChunks {
   const file = openBackupFile(path)
   try {
-    if (await isEncrypted(file)) return yield* file
-    const files = await redact(await readBackupFiles(path))
-    yield* encryptBackup(withFiles(file, files), recipients)
+    if (await isEncrypted(file)) yield* file
+    else {
+      const files = await redact(await readBackupFiles(path))
+      yield* encryptBackup(withFiles(file, files), recipients)
+    }
   } finally {
     file.destroy()
   }

@@ -139,14 +139,14 @@ test('an update that has waited through a pause of the server is discarded', asy
   expect(responses).toEqual([])
 })
 
-test('a restore lists the key that it revives, which then works', async () => {
+test('a restore with credentials lists the key that it revives, which then works', async () => {
   const folder = makeDirectory()
   await using first = await TestServer.start({}, folder)
   const key = await addKey(first, 'dhcp')
   await runCairn(['backup', 'saved', `--server=${first.url}`], { folder })
   await call(first, 'DELETE', '/cairn/v1/zone/key?name=dhcp')
   await first.stop()
-  const { stdout } = await runCairn(['restore', 'saved', '--yes'], { folder })
+  const { stdout } = await runCairn(['restore', '--with-credentials', 'saved', '--yes'], { folder })
   expect(stdout).toContain('the zone key dhcp for lan.')
   await using second = await TestServer.start({}, folder)
   expect(await update(second, key, ADD)).toBe('NOERROR')

@@ -38,7 +38,7 @@ test('backs up a running server or a data directory, and restores with no server
   const restored = await runCairn(['restore', 'all.backup', '--with-settings=false'], { folder })
   expect(restored).toEqual({
     code: 0,
-    stdout: expect.stringMatching(/\nrestored 3 entries from all.backup to \.\/data\n$/),
+    stdout: expect.stringMatching(/^restored 3 entries from all.backup to \.\/data\n/),
     stderr: '',
   })
   await expectReplaced(folder)
@@ -65,7 +65,8 @@ async function expectReplaced(folder: string): Promise<void> {
     code: 0,
     stdout:
       `replacing 4 entries in ./data; they are backed up in data/${kept}\n` +
-      'restored 4 entries from one to ./data\n',
+      'restored 4 entries from one to ./data\n' +
+      'the settings in one are not restored; see --with-settings\n',
     stderr: '',
   })
   await using third = await TestServer.start({}, folder)
@@ -142,7 +143,7 @@ test('a backup can include the settings, which a restore only extracts to a new 
 
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')
   const restored = await run('restore', 'all', '--with-settings=false')
-  expect(restored.stdout).toMatch(/^the settings in all are not restored.+\nrestored 3 entries/)
+  expect(restored.stdout).toMatch(/^restored 3 entries.+\nthe settings in all are not restored/)
   expect(await run('restore', 'all', '--settings-to=etc')).toMatchObject({
     stderr: expect.stringContaining('etc already exists'),
   })

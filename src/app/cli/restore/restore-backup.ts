@@ -118,9 +118,6 @@ export async function restoreBackup(
   }
   requireMemberFiles(args.settings)
   requireMemberDirectory(args)
-  if (args.replacedFiles === undefined && backup.hasFiles) {
-    print(`the settings in ${args.target} are not restored; see --with-settings`)
-  }
   for (const path of args.lostFiles ?? []) {
     print(`warning: the server needs ${path}; use --with-settings, or remove that setting`)
   }
@@ -229,7 +226,7 @@ function planAccessOf(
  * `replace`, so that they are written atomically.
  */
 async function restoreKeepingAuth(
-  { settings, target, identity }: RestoreArgs,
+  { settings, target, identity, replacedFiles }: RestoreArgs,
   { backup, current, plan }: { backup: BackupSummary; current: BackupSummary; plan: AccessPlan },
   print: PrintLine,
   replace: (entries: AsyncIterable<BackupEntry>) => Promise<void>,
@@ -258,6 +255,9 @@ async function restoreKeepingAuth(
   }
   await replace(entries())
   if (plan.requiresAuth) saveAccessMode(dataDir, 'closed')
+  if (replacedFiles === undefined && backup.hasFiles) {
+    print(`the settings in ${target} are not restored; see --with-settings`)
+  }
   const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
   for (const warning of [...primaries.warnings, ...drains, ...dns.warnings]) print(warning)
   for (const line of plan.notes) print(line)

@@ -11,7 +11,6 @@ import {
   type Stats,
 } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import { isZoneFile } from '../dns/zone-watcher.ts'
 import { asOwner } from '../files/server-user.ts'
 import { readFileSync } from '../files/owner-fs.ts'
 import { isFileLine, type BackupFile } from '../../core/store/backup-files.ts'
@@ -69,7 +68,10 @@ export function readSettingsDirectory(
  * also hold the keys of another name server, so nothing else is read. Each directory precedes its
  * contents.
  */
-export function readZoneFiles(root: string): readonly BackupFile[] {
+export function readZoneFiles(
+  root: string,
+  isZoneFile: (name: string) => boolean,
+): readonly BackupFile[] {
   const files = new Map<string, BackupFile>()
   const paths = new Set(
     asOwner(root, (alias) => readdirSync(alias))

@@ -18,8 +18,9 @@ const RETRY_MS = millis(2_000)
 const REFRESH_MS = millis(60_000)
 
 /**
- * Returns the schedule that a new host should inherit. Returns undefined for no backups, and for the
- * default, which that host has anyway, and which must not displace a schedule that somebody chose.
+ * Returns the schedule that a new host should inherit. Returns undefined for no backups. The same
+ * goes for the default, which that host has anyway, and which must not displace a schedule that
+ * somebody has chosen.
  */
 export function scheduleOf({
   backup: { time, keep },

@@ -4,8 +4,8 @@
  * A user, password, API key, role or permission of the backup is held back if both of these hold:
  *
  * 1. It is not valid now. What was revoked and then granted again is restored.
- * 2. A revocation since the backup names it. Its absence alone proves nothing, because the store may
- *    be damaged, or an earlier restore may have removed it.
+ * 2. A revocation since the backup names it. Its absence alone proves nothing, because the store
+ *    may be damaged, or an earlier restore may have removed it.
  *
  * What was added since the backup goes. The one exception is a new password, which takes the place
  * of the password that it has ended.

@@ -1,9 +1,9 @@
 /**
  * The record of the access that has been taken away, which a restore must not give back.
  *
- * The audit log has these changes too, but any 1,000 other changes push them out of it. So the write
- * that takes access away also copies its audit record into a longer list of its own. Releases before
- * 0.12.0 write only the audit log, which is why a restore reads both.
+ * The audit log has these changes too, but any 1,000 other changes push them out of it. So the
+ * write that takes access away also copies its audit record into a longer list of its own. Releases
+ * before 0.12.0 write only the audit log, which is why a restore reads both.
  */
 import type { EntryChange } from '../store/write.ts'
 import type { AuditRecord } from './audit-records.ts'

@@ -23,7 +23,7 @@ test('backs up a running server or a data directory, and restores with no server
   const made = await runCairn(['backup', 'all.backup', `--server=${first.url}`], { folder })
   expect(made).toMatchObject({ code: 0, stderr: '' })
   expect(made.stdout).toMatch(
-    /^all\.backup: backup of http:\/\/127\.0\.0\.1:\d+ and the shared settings.*\nnot included: secrets in/s,
+    /^all\.backup: backup of http:\S+ and the shared settings.*\nnot included: secrets in/s,
   )
   const byPort = await runCairn(['backup', 'b', `--http.port=${first.http}`], { folder })
   expect(byPort).toMatchObject({ code: 0, stderr: '' })

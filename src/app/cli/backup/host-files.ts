@@ -14,6 +14,7 @@ import { existsSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { readSettingsDirectory, readZoneFiles } from '../../../adapters/backup/settings-files.ts'
+import { isZoneFile } from '../../../adapters/dns/zone-watcher.ts'
 import { findServerPath } from '../../../adapters/files/server-user.ts'
 import { ZONES_PATH, type BackupFile } from '../../../core/store/backup-files.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
@@ -23,7 +24,7 @@ import { editSettings } from '../../settings/edit.ts'
 import { DEFAULT_FILE } from '../../settings/files.ts'
 import { FILES_DIRECTORY, formatSecretReference } from '../../settings/secret-files.ts'
 import type { Settings } from '../../settings/settings.ts'
-import { findZonesDir } from '../cluster/install-shared-settings.ts'
+import { findZonesDir } from '../zones-dir.ts'
 import type { LocalSettings } from '../command-types.ts'
 
 export interface HostFiles {
@@ -108,7 +109,7 @@ const NO_ZONES: Omit<HostFiles, 'subject'> = { files: [], notes: [] }
 function readZones(local: LocalSettings): Omit<HostFiles, 'subject'> {
   const directory = findZonesDir(local)
   try {
-    const read = existsSync(directory) ? readZoneFiles(directory) : []
+    const read = existsSync(directory) ? readZoneFiles(directory, isZoneFile) : []
     const files = read.map(({ path, mode, base64 }) => ({
       path: join(ZONES_PATH, path),
       mode,

@@ -4,7 +4,7 @@ import {
   NOTHING_HELD_BACK,
   planHeldBackAccess,
 } from '../../../core/auth/held-back-access.ts'
-import { planHeldBackZoneKeys } from '../../../core/auth/held-back-zone-keys.ts'
+import { planHeldBackZoneKeys } from './held-back-zone-keys.ts'
 import { findLaterRevocations } from '../../../core/auth/restore-audit.ts'
 import { planRestoredAccess } from '../../../core/auth/restore-guard.ts'
 import { listRevivedAccess } from '../../../core/auth/revived-access.ts'

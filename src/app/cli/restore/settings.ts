@@ -23,7 +23,8 @@ import { replacedBackupPath, restoreBackup, type RestoreArgs } from './restore-b
 import { dependentsOf } from '../../settings/redacted-bundle.ts'
 import { exportSharedSettings, findSettingsFile } from '../backup/host-files.ts'
 import { needsSettings } from './new-host.ts'
-import { findZonesDir, installZones, prepareInstall } from '../cluster/install-shared-settings.ts'
+import { findZonesDir } from '../zones-dir.ts'
+import { installZones, prepareInstall } from '../cluster/install-shared-settings.ts'
 import { listUncopied } from '../cluster/join-advice.ts'
 import type { LocalSettings } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
@@ -39,7 +40,7 @@ interface SavedSettings {
 /** The contents of a backup's files in Base64, by their path within the settings directory. */
 type SavedFiles = ReadonlyMap<string, string>
 
-/** Implements `cairn restore FILE`. Without `--with-settings`, only a new host gets the settings. */
+/** Implements `cairn restore FILE`. By default, only a new host gets the backup's settings. */
 export async function runRestore(
   args: LocalSettings & RestoreArgs & { readonly withSettings: boolean | undefined },
   print: (line: string) => void,

@@ -109,14 +109,14 @@ function rankOf({ from, to }: RecordChangeJson): number {
 function Preview(preview: RecordImportResponse) {
   const { changed, changes, counts, skippedLines, keptEdits, notes } = preview
   const texts = recordTexts()
+  const summary = texts.counts(counts.added, counts.changed, counts.removed)
   const zones = changes.filter(({ type, from }) => type === 'zone' && from === '')
   const warnings = [...zones.map(({ name }) => texts.newZone(displayName(name))), ...notes]
   const rows = changes.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
     <div class="record-preview">
       <p>
-        {changed ? texts.counts(counts.added, counts.changed, counts.removed) : texts.nothingNew}{' '}
-        {keptEdits > 0 && `${texts.keptEdits(keptEdits)} `}
+        {changed ? summary : texts.nothingNew} {keptEdits > 0 && `${texts.keptEdits(keptEdits)} `}
         {skippedLines > 0 && texts.skipped(skippedLines)}
       </p>
       {warnings.length > 0 && <p class="note warn">{warnings.join('\n')}</p>}
@@ -124,7 +124,8 @@ function Preview(preview: RecordImportResponse) {
         <ul class="mono" tabIndex={0} aria-label={texts.changes}>
           {rows.slice(0, PREVIEWED_MAX).map(({ name, type, from, to }) => (
             <li key={`${name} ${type}`}>
-              {`${displayName(name)} ${type === 'zone' ? texts.zone : type} ${to || texts.toDelete}`}
+              {`${displayName(name)} ${type === 'zone' ? texts.zone : type} `}
+              {to || texts.toDelete}
               {from !== '' && <span class="quiet">{`, ${texts.before} ${from}`}</span>}
             </li>
           ))}

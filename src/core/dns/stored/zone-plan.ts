@@ -1,6 +1,5 @@
 /** Decides the entries of stored zones. */
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { listNames } from '../../problems/list-names.ts'
 import { TYPE } from '../protocol.ts'
 import { isNewerSerial } from '../transfer/serial.ts'
 import { nextSerial, type RecordDraft } from './draft.ts'
@@ -12,6 +11,8 @@ import { DEFAULT_RECORD_TTL } from './values.ts'
 
 /** The table has 1,023 zone numbers, which zone files share. */
 const ZONES_MAX = 500
+/** The number of names that a refusal lists. */
+const LISTED_MAX = 10
 
 export interface ZoneContext {
   readonly others: OtherZones
@@ -96,7 +97,8 @@ export function checkHasNoRecords(draft: RecordDraft, apex: string): void {
     .map(([name]) => name)
     .toArray()
   if (names.length === 0) return
-  const message = `the zone ${apex} has records: ${listNames(names)}`
+  const more = names.length > LISTED_MAX ? ` and ${names.length - LISTED_MAX} more` : ''
+  const message = `the zone ${apex} has records: ${names.slice(0, LISTED_MAX).join(', ')}${more}`
   throw new CairnError('conflict', message, { reason: 'zone_has_records', values: [apex] })
 }
 

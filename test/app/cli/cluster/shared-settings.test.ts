@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ZoneFiles } from '../../../../src/adapters/dns/zone-files.ts'
-import {
-  findZonesDir,
-  installSharedSettings,
-} from '../../../../src/app/cli/cluster/install-shared-settings.ts'
+import { installSharedSettings } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
+import { findZonesDir } from '../../../../src/app/cli/zones-dir.ts'
 import { adviseOnSettings } from '../../../../src/app/cli/cluster/join-advice.ts'
 import { readIfPresent } from '../../../../src/app/cluster/member-certificates.ts'
 import { zoneTableSettings } from '../../../../src/app/server/dns/settings.ts'

@@ -1,9 +1,13 @@
-/** Applies the rule of `held-back-access.ts` to the keys for dynamic updates. */
-import { tryParse } from '../../kernel/try-parse.ts'
-import { isSameEntry, toEntryChange } from '../dns/stored/storage-format.ts'
-import { KEY_PREFIX, readZoneKey, type ZoneKey } from '../dns/stored/zone-keys.ts'
-import { joinHeldBack, NOTHING_HELD_BACK, type HeldBackAccess } from './held-back-access.ts'
-import type { Revocations } from './revocations.ts'
+/** Applies the rule of `core/auth/held-back-access.ts` to the keys for dynamic updates. */
+import { tryParse } from '../../../kernel/try-parse.ts'
+import { isSameEntry, toEntryChange } from '../../../core/dns/stored/storage-format.ts'
+import { KEY_PREFIX, readZoneKey, type ZoneKey } from '../../../core/dns/stored/zone-keys.ts'
+import {
+  joinHeldBack,
+  NOTHING_HELD_BACK,
+  type HeldBackAccess,
+} from '../../../core/auth/held-back-access.ts'
+import type { Revocations } from '../../../core/auth/revocations.ts'
 
 type Entries = ReadonlyMap<string, string>
 

@@ -73,3 +73,8 @@ export interface CallersResetResponse {
   /** The members that did not confirm, and may still have addresses. */
   readonly missedMembers: readonly string[]
 }
+
+export interface ProxiesResponse {
+  /** True if a name of the service had an SRV lookup in the last minute, or a member is silent. */
+  readonly mayHaveProxies: boolean
+}

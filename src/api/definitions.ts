@@ -26,6 +26,8 @@ export interface ServicePlanJson {
   readonly leftUnhealthy?: readonly string[] | undefined
   /** The instances that were applied without an owner, and that the definition omits. */
   readonly unlisted?: readonly string[] | undefined
+  /** Milliseconds until the instances that the change took out have expired from DNS caches. */
+  readonly clearInMs?: number | undefined
 }
 
 export interface ApplyResponse extends ServicePlanJson, GuardJson {}

@@ -51,6 +51,7 @@ export interface ApiResponses {
   'GET /service': services.ServiceResponse
   'GET /service/clients': services.ServiceClientsResponse
   'GET /service/callers': callers.CallersResponse
+  'GET /service/proxies': callers.ProxiesResponse
   'GET /record/callers': callers.CallersResponse
   'GET /host/lookups': callers.LookupsResponse
   'DELETE /callers': callers.CallersResetResponse

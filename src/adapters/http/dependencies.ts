@@ -160,6 +160,7 @@ type UseCase =
   | 'metadataEdits'
   | 'guardedChanges'
   | 'overrides'
+  | 'drains'
   | 'hostDrains'
   | 'probes'
   | 'checkTests'

@@ -200,6 +200,24 @@ function findFailOpenKeys(service: RegistryService, label: NameLabel): ReadonlyS
   return new Set(chosen.map(({ key }) => key))
 }
 
+/**
+ * Returns the instances that one of a service's names returned before a change, and does not return
+ * after it. An instance whose drain has begun counts too, although DNS returns it a little longer.
+ */
+export function findLostKeys(
+  before: RegistryService,
+  after: RegistryService,
+): ReadonlySet<InstanceKey> {
+  const lost = new Set<InstanceKey>()
+  for (const label of [undefined, ...serviceRoutingOf(before).names.keys()]) {
+    const kept = findFailOpenKeys(after, label)
+    for (const key of findFailOpenKeys(before, label)) {
+      if (!kept.has(key) || after.instances.get(key)?.drain !== undefined) lost.add(key)
+    }
+  }
+  return lost
+}
+
 /** Plans an answer as DNS does. It never fails open, because only working instances have shares. */
 export function planAnswer(service: RegistryService, label: NameLabel): Answer {
   const route = routeOf(service, label)

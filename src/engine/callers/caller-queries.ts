@@ -1,6 +1,7 @@
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import { findFileSets, listFileNames } from '../../core/dns/stored/file-records.ts'
 import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
+import { SRV_RECENT_MS } from '../../core/dns/callers/srv-lookups.ts'
 import { arrivalIdOf, type NameId } from '../../core/dns/table/name-id.ts'
 import type { BlindSpots, Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
 import { CLIENT_SECONDS } from '../../core/dns/callers/caller-table.ts'
@@ -75,6 +76,21 @@ export class CallerQueries {
       throw new CairnError('not_found', `the service has no extra name ${label}`)
     }
     return this.#list(grant, [{ ref: service.ref, label }], limit)
+  }
+
+  /**
+   * Returns true if a name of the service has had a recent SRV lookup, or if a member did not tell.
+   * The service need not exist, because a proxy may still have the instances of a deleted one.
+   */
+  async mayHaveProxies({ action }: Grant<ReadService>): Promise<boolean> {
+    const { registry, nameUses, clock } = this.#deps
+    const service = findService(registry.snapshot, action.service)
+    const names = service === undefined ? [{ ref: action.service }] : listNames(service)
+    const from = clock.wall() - SRV_RECENT_MS
+    const ids = names.map((name) => nameUses.idOf(name))
+    const { rows, observation } = await nameUses.cluster.readSrvTimes(ids)
+    const { lastAskedAt = -Infinity } = mergeRows([...rows.values()].flat())
+    return lastAskedAt >= from || observation.silent.length > 0
   }
 
   /** Treats a name that the user may not read like a missing one. */

@@ -1,5 +1,5 @@
 import type { MemberName } from '../../core/cluster/ids.ts'
-import type { NameId } from '../../core/dns/table/name-id.ts'
+import { lowWordOf, type NameId } from '../../core/dns/table/name-id.ts'
 import type { MemberObservation, Observation } from '../../core/dns/callers/name-use.ts'
 import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/callers/caller-format.ts'
 import { CLIENT_SECONDS, type NameRow } from '../../core/dns/callers/caller-table.ts'
@@ -9,7 +9,7 @@ import { parseRecordJson, type JsonObject } from '../../kernel/json.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
-import { runSliced } from '../time/run-sliced.ts'
+import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 
 const TOPIC = 'name-usage'
 const TIMEOUT_MS = millis(2_000)
@@ -32,6 +32,11 @@ type LookupsRequest =
     }
   /** A page of all names without clients, or of the names that one address may have asked for. */
   | { readonly kind: 'scan'; readonly page: number; readonly address: string | undefined }
+  /**
+   * Some names, each with the time of its last SRV lookup. A member that does not know this kind
+   * takes it for `names`, and gives the time of any lookup, which is never earlier.
+   */
+  | { readonly kind: 'srv'; readonly ids: readonly NameId[]; readonly from: number }
   | { readonly kind: 'forget' }
 
 interface LookupsReply extends MemberObservation {
@@ -75,6 +80,10 @@ export class ClusterLookups {
       const part = ids.slice(start, start + IDS_PER_REQUEST)
       return { kind: 'names', ids: part, from, page: withSubscribed && page === 0 ? 0 : undefined }
     })
+  }
+
+  readSrvTimes(ids: readonly NameId[]): Promise<CollectedLookups> {
+    return this.#collect(1, () => ({ kind: 'srv', ids, from: Number.MAX_SAFE_INTEGER }))
   }
 
   scan(address?: string): Promise<CollectedLookups> {
@@ -133,7 +142,9 @@ export class ClusterLookups {
     const steps =
       kind === 'scan'
         ? this.#scan(start, typeof address === 'string' ? address : undefined)
-        : this.#read(itemsOf(ids).map(Number), Number(from))
+        : kind === 'srv'
+          ? this.#readSrvTimes(itemsOf(ids).map(Number))
+          : this.#read(itemsOf(ids).map(Number), Number(from))
     return {
       ...observed,
       member: queries?.self,
@@ -156,6 +167,11 @@ export class ClusterLookups {
       yield undefined
     }
     return rows
+  }
+
+  #readSrvTimes(ids: readonly NameId[]): Generator<undefined, readonly NameRow[]> {
+    const lookups = this.#deps.callers?.table.srvLookups
+    return mapInSteps(ids, (id): NameRow => [id, lookups?.timeOf(lowWordOf(id)) ?? 0, 0, []])
   }
 
   *#scan(start: number, address: string | undefined): Generator<undefined, readonly NameRow[]> {

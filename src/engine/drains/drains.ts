@@ -1,5 +1,6 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { DRAINING_TTL, longestTtl, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import { findLostKeys } from '../../core/definitions/traffic-shift.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import {
@@ -13,7 +14,9 @@ import {
 import {
   serviceId,
   DEFAULT_SETTINGS,
+  emptyService,
   findService,
+  type RegistryService,
   type ServiceRef,
 } from '../../core/registry/state.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -109,6 +112,22 @@ export class Drains implements Disposable {
     const wall = this.#ports.clock.wall()
     const outAt = wall + this.#cachedMs(ref)
     return { by, phase: 'leaving', outAt: millis(outAt), clearAt: clearAfter(outAt) }
+  }
+
+  /**
+   * Returns the time until DNS caches have let go of the instances that a change, made just now,
+   * has taken out of a service's answers. Returns undefined if it has taken none out.
+   */
+  clearInMsAfterChange(before: RegistryService): number | undefined {
+    const after = findService(this.#registry.snapshot, before.ref) ?? emptyService(before.ref)
+    const lostKeys = findLostKeys(before, after)
+    if (lostKeys.size === 0) return undefined
+    const ttlMs = Math.max(longestTtl(before, this.#policy) * 1_000, this.#cachedMs(before.ref))
+    const wall = this.#ports.clock.wall()
+    let clearInMs = ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
+    for (const key of lostKeys)
+      clearInMs = Math.max(clearInMs, (after.instances.get(key)?.drain?.clearAt ?? 0) - wall)
+    return Math.ceil(clearInMs)
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {

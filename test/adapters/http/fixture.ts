@@ -292,6 +292,7 @@ export class HttpFixture implements AsyncDisposable {
       localNames: this.member.localNames,
       nameUses: this.member.nameUses,
       callerQueries: this.member.callerQueries,
+      drains: this.member.drains,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
       dnsBarrier: this.member.dnsBarrier,

@@ -17,9 +17,14 @@ afterEach(() => {
 
 /**
  * Runs `cairn unit stop` and returns its output. The server gives the next of `replacements` to
- * each drain, and repeats the last. Each such response takes 4 s on the command's clock.
+ * each drain, and repeats the last. Each such response takes 4 s on the command's clock. Every
+ * response also has `fields`.
  */
-async function stop(replacements: readonly string[], activeState = 'active'): Promise<string> {
+async function stop(
+  replacements: readonly string[],
+  activeState = 'active',
+  fields: object = {},
+): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-unit-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'nginx.toml')
@@ -33,7 +38,9 @@ async function stop(replacements: readonly string[], activeState = 'active'): Pr
     const found = isDrain ? replacements[Math.min(drains++, replacements.length - 1)] : undefined
     const replacement = found === 'available' ? undefined : found
     response.setHeader('connection', 'close')
-    response.end(JSON.stringify({ replacement, checker: 'TCP', drain: 'draining', clearInMs: 0 }))
+    response.end(
+      JSON.stringify({ replacement, checker: 'TCP', drain: 'draining', clearInMs: 0, ...fields }),
+    )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   let output = ''
@@ -59,4 +66,12 @@ test.each([
   ['the application has crashed', 'expected', 'failed'],
 ])('a unit does not wait if %s', async (_, replacement, activeState) => {
   expect(await stop([replacement], activeState)).toBe(NOT_DRAINED)
+})
+
+test.each([
+  [false, 1],
+  [true, 6],
+])('if the name has proxies: %s, a unit waits %i s', async (mayHaveProxies, seconds) => {
+  const output = await stop(['available'], 'active', { clearInMs: 100, mayHaveProxies })
+  expect(output).toContain(`waiting ${seconds} s for DNS caches and proxies`)
 })

@@ -29,6 +29,13 @@ export function callerEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     handle: async ({ label, limit }, grant) =>
       jsonReply(callersToJson(deps, await callerQueries.listForService(grant, label, limit))),
   })
+  const proxies = apiEndpoint({
+    route: 'GET /service/proxies',
+    parse: ({ params }) => ({ ref: parseServiceRef(params) }),
+    access: readsService,
+    handle: async (_, grant) =>
+      jsonReply({ mayHaveProxies: await callerQueries.mayHaveProxies(grant) }),
+  })
   const ofRecord = apiEndpoint({
     route: 'GET /record/callers',
     parse: ({ params }) => ({
@@ -47,7 +54,7 @@ export function callerEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: admin,
     handle: async (_, grant) => jsonReply({ missedMembers: await callerQueries.reset(grant) }),
   })
-  return [ofService, ofRecord, lookupsEndpoint(deps), reset]
+  return [ofService, proxies, ofRecord, lookupsEndpoint(deps), reset]
 }
 
 function lookupsEndpoint(deps: HttpDeps): AnyEndpoint {

@@ -141,6 +141,7 @@ function planToJson(
     notes: shown.length < differences.length ? [...notes, HIDDEN_REMOVALS_NOTE] : notes,
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
+    clearInMs: isWritten && before ? deps.drains.clearInMsAfterChange(before) : undefined,
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,
   }
 }

@@ -10,7 +10,7 @@ import { Release } from './release.ts'
 import { formatReport } from './report.ts'
 import { FileErrors, readTargets, reportErrors, type Target } from './targets.ts'
 import type { ApplyArgs } from './usage.ts'
-import { waitUntilUp } from './wait.ts'
+import { waitUntilStoppable, waitUntilUp } from './wait.ts'
 
 /** Runs `cairn apply` and returns the exit code. */
 export async function runApply(
@@ -44,7 +44,13 @@ export async function runApply(
   const listed = targets.filter(({ json }) => json !== undefined)
   const services = listed.map((target) => ({ ref: target.ref, isChanged: isChanged(target) }))
   const limit = { leftMs: release.leftMs, timeoutSeconds: args.timeoutSeconds }
-  return waitUntilUp(services, limit, context, progress)
+  const appliedAt = performance.now()
+  // The default limit is for waits whose end is unknown. A long TTL must not exceed it.
+  const deadline = args.flags.has('timeout') ? appliedAt + release.leftMs : Infinity
+  const exitCode = await waitUntilUp(services, limit, context, progress)
+  if (exitCode !== 0) return exitCode
+  progress?.[Symbol.dispose]()
+  return waitUntilStoppable(release.applied, { appliedAt, deadline }, context)
 }
 
 async function rejectMissingNamespaces(

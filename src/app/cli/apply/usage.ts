@@ -26,7 +26,9 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
       "also remove the owner's services that the files omit; --prune=false removes nothing",
     ),
     force: switchFlag('take over instances and policy that conflict with another owner'),
-    wait: switchFlag('also wait until every name has a healthy instance; exit 1 if not'),
+    wait: switchFlag(
+      'also wait until every name has a healthy instance, and old instances may be stopped',
+    ),
     timeout: valueFlag('SECONDS', 'the limit for all waiting (default 60)'),
     ...GUARD_FLAGS,
     ...OUTPUT_FLAG,

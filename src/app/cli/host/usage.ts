@@ -25,7 +25,7 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
       synopsis: 'HOST',
       summary: 'take a host out of DNS and away from Nacos clients, until undrain',
       flags: {
-        wait: switchFlag('wait for all members, subscribers and DNS caches'),
+        wait: switchFlag('wait for all members, subscribers, DNS caches and proxies'),
         keep: switchFlag('on by default; with --keep=false, later instances get traffic'),
         'allow-empty': switchFlag('accept a host that has no instance now'),
         ...GUARD_FLAGS,

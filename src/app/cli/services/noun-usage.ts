@@ -169,7 +169,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       summary: 'remove an instance from DNS and from Nacos clients',
       flags: {
         nacos: switchFlag('on by default; --nacos=false leaves it to Nacos clients'),
-        wait: switchFlag('return only when DNS caches have expired'),
+        wait: switchFlag('return only when the instance may be stopped'),
         owner: valueFlag('LABEL', 'label the drain'),
         ...GUARD_FLAGS,
         ...YES_FLAG,

@@ -5,6 +5,7 @@ import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles } from '../apply/read-files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { localAddressFor } from '../services/local-address.ts'
+import { mayHaveProxies, PROXY_DELAY_MS } from '../services/proxy-wait.ts'
 import {
   describeInstance,
   ignoreNotFound,
@@ -43,17 +44,17 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
   if (waitMs < clearInMs) {
     const excess = Math.ceil((clearInMs - waitMs) / 1_000)
     const problem = `DNS clients may use ${args.unit} for ${excess} s after it stops`
-    writeStderr(`cairn: ${problem}; set the service's ttl to 20 s or less\n`)
+    writeStderr(`cairn: ${problem}; set the service's ttl to 15 s or less\n`)
   }
-  write(`waiting ${Math.ceil(waitMs / 1_000)} s for DNS caches to expire\n`)
+  write(`waiting ${Math.ceil(waitMs / 1_000)} s for DNS caches and proxies\n`)
   await sleep(waitMs)
   return 0
 }
 
 /**
- * Drains the unit's instances, and returns the time until no DNS cache can hold any of them. Each
- * is drained once its replacement is back. In a rolling restart, the next host stops before the
- * previous host has ended its drain. The application keeps serving during the wait.
+ * Drains the unit's instances, and returns the time until no cache or proxy has any of them.
+ * Each is drained once its replacement is back. In a rolling restart, the next host stops before
+ * the previous host has ended its drain. The application keeps serving during the wait.
  */
 async function drainWhenReplaced(args: UnitArgs, context: ClientCommandContext): Promise<number> {
   const timeoutMs = context.servers && FAILOVER_TIMEOUT_MS
@@ -67,7 +68,11 @@ async function drainWhenReplaced(args: UnitArgs, context: ClientCommandContext):
       const clearInMs = await withTimeout(drain(instance, owner, args, context), timeoutMs)
       if (clearInMs === undefined) continue
       waiting.delete(instance)
-      if (clearInMs > 0) clearAt = Math.max(clearAt, performance.now() + clearInMs)
+      if (clearInMs === 0) continue
+      const cachesClearAt = performance.now() + clearInMs
+      const asked = withTimeout(mayHaveProxies(context.url, [{ ...instance }]), timeoutMs)
+      const hasProxies = await asked.catch(() => true)
+      clearAt = Math.max(clearAt, cachesClearAt + (hasProxies ? PROXY_DELAY_MS : 0))
     }
     if (waiting.size === 0) return Math.max(0, clearAt - performance.now())
     if (!hasWaited) context.write('waiting for another instance that can take over\n')

@@ -17,7 +17,8 @@ export const UNIT_USAGE: CommandUsage<Verb> = defineCommand({
     reload: { synopsis: 'UNIT FILE', summary: 'like start, but try only once' },
     stop: {
       synopsis: 'UNIT FILE',
-      summary: 'drain the instances if others can take over, and wait at most 30 s for DNS caches',
+      summary:
+        'drain the instances if others can take over, and wait at most 30 s for their callers',
     },
   },
   notes: [

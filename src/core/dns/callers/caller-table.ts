@@ -42,6 +42,7 @@ import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
 import { DnsClient } from '../message/client.ts'
 import { highWordOf, joinWords, lowWordOf, type NameId } from '../table/name-id.ts'
 import { ROW, RowSet } from './row-set.ts'
+import { createSrvLookupMemory, SrvLookups } from './srv-lookups.ts'
 import { READERS_MAX } from '../table/layout.ts'
 
 const DAY_SECONDS = 86_400
@@ -132,6 +133,7 @@ export interface CallerMemory extends CallerLimits {
   readonly pairs: SharedArrayBuffer
   /** The `LookupQueue` of each worker, with `QUEUE_WORDS` each. */
   readonly queues: SharedArrayBuffer
+  readonly srvLookups: SharedArrayBuffer
   /** A random part of each hash, so that nobody can choose addresses that share one bucket. */
   readonly seed: number
 }
@@ -158,7 +160,8 @@ export function createCallerMemory(
   const names = RowSet.createBuffer(namesMax, 8)
   const pairs = RowSet.createBuffer(pairsMax, 1)
   const queues = new SharedArrayBuffer(4 * QUEUE_WORDS * READERS_MAX)
-  return { namesMax, pairsMax, seed, shared, names, pairs, queues }
+  const srvLookups = createSrvLookupMemory()
+  return { namesMax, pairsMax, seed, shared, names, pairs, queues, srvLookups }
 }
 
 /** One thread's view of the table. `record` does not allocate. */
@@ -167,6 +170,7 @@ export class CallerTable {
   now = 1
   readonly names: RowSet
   readonly pairs: RowSet
+  readonly srvLookups: SrvLookups
   readonly #shared: Int32Array
   readonly #seed: number
   /** The value that this thread writes into the lock. It is never 0. */
@@ -178,6 +182,7 @@ export class CallerTable {
   constructor(memory: CallerMemory, worker: number = MAIN_THREAD) {
     this.names = new RowSet(memory.names, memory.namesMax)
     this.pairs = new RowSet(memory.pairs, memory.pairsMax)
+    this.srvLookups = new SrvLookups(memory.srvLookups)
     this.#shared = new Int32Array(memory.shared)
     this.#seed = memory.seed
     this.#owner = worker + 1
@@ -197,6 +202,11 @@ export class CallerTable {
   record(low: number, high: number, client: DnsClient): void {
     this.writeLookup(this.#lookup, 0, low, high, client)
     this.recordAll(this.#lookup, LOOKUP.WORDS)
+  }
+
+  /** Notes that a lookup, which `record` gets too, was for SRV records. */
+  recordSrv(low: number): void {
+    this.srvLookups.record(low, this.now)
   }
 
   /** Like `record`, for a use that is no DNS query. Without `octets`, the client is unknown. */

@@ -32,6 +32,10 @@ export class LookupQueue {
     if (at + LOOKUP_WORDS === END || this.#directLeft > 0) this.flush()
   }
 
+  recordSrv(low: number): void {
+    this.#table.recordSrv(low)
+  }
+
   /** Sets the time in Unix seconds. Call it before the first lookup, and several times a second. */
   tick(now: number): void {
     this.#table.now = now

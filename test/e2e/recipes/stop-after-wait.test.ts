@@ -1,0 +1,50 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { DnsClient } from '../../support/dns-client.ts'
+import { runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
+
+function run({ url, folder }: TestServer, line: string): Promise<CairnRunResult> {
+  return runCairn([...line.split(' '), '--server', url], { folder })
+}
+
+function apply(server: TestServer, hosts: string, { ttl = 0, flags = '' } = {}) {
+  const instances = JSON.stringify(hosts.split(' ').map((host) => `10.0.0.${host}:80`))
+  const keys = [`ttl = "${ttl}s"`, 'check = { type = "none" }', `instances = ${instances}`]
+  writeFileSync(join(server.folder, 'web.toml'), `[service.web]\n${keys.join('\n')}`)
+  return run(server, `apply web.toml --owner git --wait${flags}`)
+}
+
+test.concurrent('apply waits for proxies if it takes an instance from them', async () => {
+  await using server = await TestServer.start()
+  using dns = new DnsClient(server.dns)
+  expect(await apply(server, '1')).toMatchObject({ code: 0, stderr: '' })
+  await dns.query('web.nacos', 'A')
+  expect((await apply(server, '2')).stderr).not.toContain('proxies')
+  await dns.query('_http._tcp.web.nacos', 'SRV')
+  expect(await apply(server, '2 3')).toMatchObject({ code: 0, stderr: '' })
+  const { code, stderr } = await apply(server, '3')
+  expect(stderr).toMatch(/^waiting \d s for proxies$/m)
+  expect(code).toBe(0)
+})
+
+test.concurrent('apply fails if its timeout is too short for the old TTL', async () => {
+  await using server = await TestServer.start()
+  await apply(server, '1', { ttl: 300 })
+  const { code, stderr } = await apply(server, '2', { flags: ' --timeout 2' })
+  expect(stderr).toMatch(/keep the old instances running for (30|2\d)\d s more/)
+  expect(code).toBe(1)
+})
+
+test.concurrent.each(['instance drain web 10.0.0.1:80', 'host drain 10.0.0.1'])(
+  '%s --wait waits for proxies',
+  async (command) => {
+    await using server = await TestServer.start()
+    using dns = new DnsClient(server.dns)
+    await apply(server, '1 2')
+    await dns.query('web.nacos', 'SRV')
+    const { code, stderr } = await run(server, `${command} --wait`)
+    expect(stderr).toContain('waiting 5 s for proxies')
+    expect(code).toBe(0)
+  },
+)

@@ -191,6 +191,17 @@ export const TRIALS: readonly Trial[] = [
       'cluster/nginx-watch.ts',
       next.deb,
       next.cliDeb,
+      tree('nginx', 'haproxy', 'python3'),
+    ],
+  },
+  {
+    name: 'rolling-release',
+    debian: '12',
+    needs: ['ansible-playbook'],
+    command: ({ next, tree }) => [
+      'cluster/rolling-release.ts',
+      next.deb,
+      next.cliDeb,
       tree('nginx', 'python3'),
     ],
   },

@@ -112,6 +112,8 @@ export interface PermissionJson {
   readonly action: string
   /** Namespaces to which the permission does not apply. */
   readonly except?: readonly string[] | undefined
+  /** Present if the role is built in, and this permission is not one of its own. */
+  readonly isAdded?: true | undefined
 }
 
 export interface AccessResponse {

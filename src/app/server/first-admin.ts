@@ -1,6 +1,6 @@
 import { parseAccountName, type AccountName } from '../../core/auth/ids.ts'
 import { internalGrant } from '../../engine/auth/authorizer.ts'
-import { checkPasswordLength } from '../../engine/auth/account-admin.ts'
+import { checkAdminPassword } from '../../engine/auth/account-admin.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
 import { readSecretFile } from '../settings/secret-file.ts'
@@ -18,7 +18,7 @@ export function readFirstAdmin(path: string): {
   const [, name = '', password = ''] = /^([^\s\0]+)[ \t]+(.+)$/.exec(value) ?? []
   if (password === '')
     throw invalid(defect ?? 'expected one line with a name, a space and a password')
-  checkPasswordLength(password)
+  checkAdminPassword(password)
   return { name: parseAccountName(name), password }
 }
 

@@ -2,8 +2,8 @@ import type { EntryChange } from '../store/write.ts'
 import { ANONYMOUS, type AccountName } from './ids.ts'
 import {
   accountEntry,
-  ACCOUNT_PREFIX,
   ADMINISTRATORS_KEY,
+  ANONYMOUS_KEY,
   administratorsEntry,
   readAccount,
   readAdministrators,
@@ -30,7 +30,6 @@ export interface RestoredAccess {
   readonly warning?: string
 }
 
-const ANONYMOUS_KEY = ACCOUNT_PREFIX + ANONYMOUS
 const NEW_HOST_WARNING =
   'Tokens that were signed with a newer key than the backup has are invalid. Restart the older ' +
   'Java, Python and Go clients that `cairn auth status` lists as denied, because they log in ' +

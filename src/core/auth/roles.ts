@@ -2,6 +2,7 @@ import { tryParse } from '../../kernel/try-parse.ts'
 import { parseNamespaceId } from '../registry/ids.ts'
 import { ANONYMOUS, NO_STAMP, parseRoleName, type RoleName } from './ids.ts'
 import {
+  isSamePermission,
   permissionCovers,
   appliesToNamespace,
   type RequiredPermission,
@@ -20,7 +21,10 @@ export const ADMIN_ROLE: RoleName = parseRoleName('admin')
 /** The role that may read the server's metrics. */
 export const METRICS_ROLE: RoleName = parseRoleName('metrics')
 
-/** The default state of the `anonymous` account. */
+/**
+ * The `anonymous` account of a store that has no record of it, which means an installation from
+ * before 0.12.0. A new installation stores the account without roles.
+ */
 export const ANONYMOUS_ACCOUNT: Account = {
   name: ANONYMOUS,
   password: undefined,
@@ -71,6 +75,19 @@ export function builtInPermissions(role: RoleName): readonly Permission[] | unde
   return permissions.map(({ subject, read, write }) => {
     return { namespace, group: '*', subject, name: '*', read, write }
   })
+}
+
+/**
+ * Returns true if a permission would make a built-in role grant more than its name says. Its own
+ * permissions may be given back after they were revoked.
+ */
+export function extendsBuiltInRole(role: RoleName, permission: Permission): boolean {
+  const own = role === STILL_OPEN_ROLE ? [] : builtInPermissions(role)
+  return own !== undefined && !own.some((other) => isSamePermission(other, permission))
+}
+
+export function isBuiltInRole(role: RoleName): boolean {
+  return role === STILL_OPEN_ROLE || builtInPermissions(role) !== undefined
 }
 
 /** Everything that an account may do, combined from its roles. */

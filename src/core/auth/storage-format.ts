@@ -20,6 +20,7 @@ import type { EntryChange } from '../store/write.ts'
 
 export const AUTH_PREFIX: string = 'access/'
 export const ACCOUNT_PREFIX: string = `${AUTH_PREFIX}account/`
+export const ANONYMOUS_KEY: string = ACCOUNT_PREFIX + ANONYMOUS
 export const ROLE_PREFIX: string = `${AUTH_PREFIX}role/`
 export const SIGNING_KEY_PREFIX: string = `${AUTH_PREFIX}signing/`
 /**

@@ -31,6 +31,8 @@ import {
   ADMIN_ROLE,
   ANONYMOUS_ACCOUNT,
   builtInPermissions,
+  extendsBuiltInRole,
+  isBuiltInRole,
   METRICS_ROLE,
 } from '../../core/auth/roles.ts'
 import {
@@ -52,6 +54,7 @@ import { LoginRecords } from './login-records.ts'
 import type { StoreClient, MaybePromise } from '../store/store-client.ts'
 import type { EngineClock, Passwords } from '../ports.ts'
 import { isExternal, type ExternalUser } from '../../core/auth/external-users.ts'
+import { isWeakPassword } from '../../core/auth/weak-passwords.ts'
 import { firstPasswordIdOf } from '../../core/auth/credential.ts'
 
 const ACCOUNTS_MAX = 10_000
@@ -128,6 +131,7 @@ export class AccountAdmin {
   async create(grant: Grant<AdminAction>, input: NewAccount): Promise<Done | 'exists'> {
     const { password, hash: importedHash, isAdmin, ...fields } = input
     for (const role of fields.roles) checkRole(role)
+    if (isAdmin && password !== undefined) checkAdminPassword(password)
     const hash = importedHash ?? (password === undefined ? undefined : await this.#hash(password))
     const importedSalt = bcryptSaltOf(importedHash)
     const account = { ...fields, password: hash, importedSalt, stamp: this.#newStamp(), keys: [] }
@@ -224,6 +228,7 @@ export class AccountAdmin {
       requireLocal(account)
       check?.(account)
       if (isSame && account.stamp === before?.stamp) return UNCHANGED
+      if (name !== ANONYMOUS && this.#deps.accounts.isAdmin(name)) checkAdminPassword(password)
       const firstPasswordId = firstPasswordIdOf(account)
       const changed = { ...account, password: hash, stamp, firstPasswordId, signedOut: undefined }
       return { changes: [accountEntry(changed)], outcome: DONE }
@@ -357,6 +362,7 @@ export class AccountAdmin {
       const role = this.#deps.accounts.role(name)
       const permissions = role?.rights ?? builtInPermissions(name) ?? []
       if (permissions.some((other) => isSamePermission(other, permission))) return EXISTS
+      if (extendsBuiltInRole(name, permission)) throw builtInRoleError(name)
       if (permissions.length >= PERMISSIONS_MAX)
         throw limitError('permissions per role', PERMISSIONS_MAX)
       if (role === undefined && this.#deps.accounts.sizes.roles >= ROLES_MAX)
@@ -398,6 +404,7 @@ export class AccountAdmin {
       const before = role?.recordRights ?? []
       const others = before.filter((it) => it.names !== right.names || it.action !== right.action)
       if (others.length < before.length === isGiven) return { changes: [], outcome: 'unchanged' }
+      if (isGiven && isBuiltInRole(name)) throw builtInRoleError(name)
       if (others.length >= PERMISSIONS_MAX)
         throw limitError('permissions per role', PERMISSIONS_MAX)
       if (role === undefined && this.#deps.accounts.sizes.roles >= ROLES_MAX)
@@ -492,14 +499,26 @@ function checkRole(role: RoleName): void {
   throw invalid(message)
 }
 
+function builtInRoleError(role: RoleName): CairnError {
+  const advice = 'add the permission to a role of your own, and grant that role too'
+  return invalid(`the role ${role} is built in, so it cannot get further permissions: ${advice}`)
+}
+
 function limitError(subject: string, max: number): CairnError {
   const message = `the limit of ${max} ${subject} has been reached`
   return new CairnError('too_large', message, { reason: 'limit', values: [max] })
 }
 
 /** Throws `invalid_argument` if the password is too short or too long. */
-export function checkPasswordLength(password: string): void {
+function checkPasswordLength(password: string): void {
   const bytes = new TextEncoder().encode(password).length
   if (bytes >= PASSWORD_BYTES_MIN && bytes <= PASSWORD_BYTES_MAX) return
   throw invalid(`a password must be ${PASSWORD_BYTES_MIN} to ${PASSWORD_BYTES_MAX} bytes long`)
+}
+
+/** Throws `invalid_argument` if the password is invalid, or too common for an administrator. */
+export function checkAdminPassword(password: string): void {
+  checkPasswordLength(password)
+  if (!isWeakPassword(password)) return
+  throw invalid('this password is very common, so an administrator cannot have it: choose another')
 }

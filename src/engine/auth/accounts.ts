@@ -140,7 +140,10 @@ export class Accounts implements EntryConsumer<AuthEntry> {
   }
 
   list(_grant: Grant<AdminAction>): readonly Account[] {
-    return [...this.#accounts.values()]
+    // The record of `anonymous` on a new installation only says that it has no role.
+    return [...this.#accounts.values()].filter(
+      ({ name, roles, keys }) => name !== ANONYMOUS || roles.length + keys.length > 0,
+    )
   }
 
   listRoles(_grant: Grant<AdminAction>): readonly Role[] {

@@ -175,7 +175,9 @@ export class AnonymousAccess {
       const administrators = initialAdministrators(isFirst, conditions)
       const written = durable.write(INTERNAL_WRITE, () => {
         if (accounts.administrators !== undefined) return DONE
-        return { changes: [administratorsEntry(administrators)], outcome: 'done' }
+        // A store without a record of `anonymous` gives it the role `metrics`, as it always has.
+        const anonymous = isFirst ? [this.#withRoles([])] : []
+        return { changes: [administratorsEntry(administrators), ...anonymous], outcome: 'done' }
       })
       // An existing registry must start even if this write cannot succeed now.
       if (isFirst || conditions.wasClosed === true) await written

@@ -2,7 +2,7 @@ import {
   CONSOLE_SESSION_DEFAULTS,
   type ConsoleSessionLimits,
 } from '../../core/auth/console-sessions.ts'
-import { SSO_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
+import { ANONYMOUS, SSO_ACCOUNT, type AccountName } from '../../core/auth/ids.ts'
 import { isBcrypt, type Account, type SigningKey } from '../../core/auth/state.ts'
 import { sessionId, sessionStart } from '../../core/auth/revoked-sessions.ts'
 import { signToken, verifyToken, type Claims } from '../../core/auth/tokens.ts'
@@ -178,8 +178,9 @@ export class Sessions {
    * older versions. If the write fails, the first login tries again.
    */
   prepareSigningKey(): void {
-    const { sizes, signingKeys } = this.#deps.accounts
-    if (sizes.accounts > 0 && signingKeys.length === 0) this.#signingKey().catch(ignore)
+    const { accounts } = this.#deps
+    const hasUsers = Iterator.from(accounts.names()).some((name) => name !== ANONYMOUS)
+    if (hasUsers && accounts.signingKeys.length === 0) this.#signingKey().catch(ignore)
   }
 
   /** Signs out a browser session on all members. Does nothing if the token is invalid. */

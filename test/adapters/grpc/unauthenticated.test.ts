@@ -11,10 +11,10 @@ const ADMIN = internalGrant({ action: 'admin' })
 
 async function requireAuth(fixture: GrpcFixture): Promise<void> {
   const { accountAdmin } = fixture.built.member
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   const roles = [parseRoleName('writer@public')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
 }
@@ -62,9 +62,9 @@ test('a login grants nothing in other namespaces, and a reader cannot write', as
     ['reader', 'reader@public'],
     ['other', 'writer@prod'],
   ] as const) {
-    const account = { name: parseAccountName(name), password: 'secret56', isAdmin: false }
+    const account = { name: parseAccountName(name), password: 'walnut56', isAdmin: false }
     await accountAdmin.create(ADMIN, { ...account, roles: [parseRoleName(role)] })
-    const { token = '' } = await sessions.login(name, 'secret56', '')
+    const { token = '' } = await sessions.login(name, 'walnut56', '')
     const client = await fixture.connect()
     for (const [type, body] of REQUESTS) {
       if (type === 'ServerCheckRequest') continue
@@ -80,7 +80,7 @@ test('a login grants nothing in other namespaces, and a reader cannot write', as
 test('a token in the request headers grants the permissions of its account', async () => {
   await using fixture = await GrpcFixture.start()
   await requireAuth(fixture)
-  const { token = '' } = await fixture.built.member.sessions.login('ann', 'secret34', '')
+  const { token = '' } = await fixture.built.member.sessions.login('ann', 'walnut34', '')
   const client = await fixture.connect()
   for (const [type, body] of REQUESTS) {
     const { json } = await client.send(withToken(type, body, token))
@@ -91,7 +91,7 @@ test('a token in the request headers grants the permissions of its account', asy
 test('a client with no permission is disconnected, as some retry only on reconnect', async () => {
   await using fixture = await GrpcFixture.start({ silentMs: millis(90_000) })
   await requireAuth(fixture)
-  const { token = '' } = await fixture.built.member.sessions.login('ann', 'secret34', '')
+  const { token = '' } = await fixture.built.member.sessions.login('ann', 'walnut34', '')
   const anonymous = await fixture.connect()
   const ann = await fixture.connect()
   const query = { serviceName: 'a', groupName: 'g', namespace: 'public' }
@@ -141,9 +141,9 @@ test('a client that later sends a token is evaluated against that account', asyn
   await using fixture = await GrpcFixture.start({ silentMs: millis(90_000_000) })
   const { member, clock } = fixture.built
   const roles = [parseRoleName('writer@public')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await member.accountAdmin.create(ADMIN, ann)
-  const { token = '' } = await member.sessions.login('ann', 'secret34', '')
+  const { token = '' } = await member.sessions.login('ann', 'walnut34', '')
   const client = await fixture.connect()
   const service = { serviceName: 'a', groupName: 'g' }
   for (const namespace of ['public', 'prod']) {

@@ -13,12 +13,12 @@ const ADMIN = internalGrant({ action: 'admin' })
 /** Starts a server that requires authentication, with the administrator `nacos`. */
 async function securedServer(): Promise<{ fixture: HttpFixture; token: string }> {
   const fixture = new HttpFixture()
-  await fixture.text('POST /nacos/v1/auth/users', 'username=nacos&password=secret12')
+  await fixture.text('POST /nacos/v1/auth/users', 'username=nacos&password=walnut12')
   await fixture.text('POST /nacos/v1/auth/roles', 'role=ROLE_ADMIN&username=nacos')
   await fixture.member.accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   const { accessToken } = await fixture.json(
     'POST /nacos/v1/auth/users/login?username=nacos',
-    'password=secret12',
+    'password=walnut12',
   )
   return { fixture, token: String(accessToken) }
 }
@@ -32,7 +32,7 @@ test('login responses match Nacos in each API version', async () => {
   ]) {
     const { status, text, headers } = await fixture.request(
       `POST ${path}`,
-      'username=nacos&password=secret12',
+      'username=nacos&password=walnut12',
     )
     const answer = JSON.parse(text) as Record<string, unknown>
     expect(status).toBe(200)
@@ -67,7 +67,7 @@ test('many wrong passwords result in 429 with Retry-After', async () => {
   const refused = await fixture.request(config)
   expect([refused.status, refused.text, refused.headers['retry-after']]).toEqual([429, text, '10'])
   // A password that was verified earlier is limited too.
-  const right = await fixture.request('POST /login', 'username=nacos&password=secret12')
+  const right = await fixture.request('POST /login', 'username=nacos&password=walnut12')
   expect(right.status).toBe(429)
   await fixture[Symbol.asyncDispose]()
 })
@@ -79,13 +79,13 @@ test('credentials are read from every place that Nacos clients use', async () =>
     { authorization: `Bearer ${token}` },
     { accesstoken: token },
     { authorization: '{"accessToken":"x"}', accesstoken: token },
-    { username: 'nacos', password: 'secret12' },
+    { username: 'nacos', password: 'walnut12' },
   ]
   for (const credentials of headers)
     expect((await fixture.request(path, undefined, credentials)).status).toBe(200)
   expect((await fixture.request(`${path}&accessToken=${token}`)).status).toBe(200)
-  expect((await fixture.request(`${path}&username=nacos&password=secret12`)).status).toBe(200)
-  const config = 'dataId=a&group=b&content=c&username=nacos&password=secret12'
+  expect((await fixture.request(`${path}&username=nacos&password=walnut12`)).status).toBe(200)
+  const config = 'dataId=a&group=b&content=c&username=nacos&password=walnut12'
   expect(await fixture.text('POST /nacos/v1/cs/configs', config)).toBe('true')
   await fixture[Symbol.asyncDispose]()
 })
@@ -119,7 +119,7 @@ test('users, roles and permissions are managed through the Nacos 2 API', async (
     const sign = path.includes('?') ? '&' : '?'
     return fixture.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
   }
-  const ann = 'username=ann&password=secret34'
+  const ann = 'username=ann&password=walnut34'
   expect(await send('POST users', ann)).toBe(done('create user ok!'))
   expect(await send('POST users', ann)).toBe("400 caused: user 'ann' already exist!;")
   expect(await send('GET users?pageNo=1&pageSize=10&search=accurate')).toBe(
@@ -139,7 +139,7 @@ test('users, roles and permissions are managed through the Nacos 2 API', async (
   expect(await send('GET permissions?pageNo=1&pageSize=10&role=dev&search=accurate')).toContain(
     '"pageItems":[{"role":"dev","resource":"public:*:*","action":"r"}]',
   )
-  const own = { username: 'ann', password: 'secret34' }
+  const own = { username: 'ann', password: 'walnut34' }
   const list = 'GET /nacos/v1/ns/instance/list?serviceName=a'
   expect((await fixture.request(list, undefined, own)).status).toBe(200)
   expect((await fixture.request(`${list}&namespaceId=dev`, undefined, own)).status).toBe(403)
@@ -171,17 +171,17 @@ test.each(FIRST_ADMIN)(
     expect((await fixture.request(url, 'password=short')).text).toContain(
       'a password must be 8 to 256 bytes long',
     )
-    const made = wrap('{"username":"nacos","password":"secret12"}')
-    expect(await fixture.text(url, 'password=secret12')).toBe(made)
-    expect(await fixture.text(url, 'password=secret12')).toBe(hasOne)
+    const made = wrap('{"username":"nacos","password":"walnut12"}')
+    expect(await fixture.text(url, 'password=walnut12')).toBe(made)
+    expect(await fixture.text(url, 'password=walnut12')).toBe(hasOne)
     const login = await fixture.json(
       'POST /nacos/v1/auth/login',
-      'username=nacos&password=secret12',
+      'username=nacos&password=walnut12',
     )
     expect(login['globalAdmin']).toBe(true)
     await fixture.member.anonymousAccess.close(ADMIN, undefined)
     // Provisioning scripts repeat the request and must be able to continue.
-    expect(await fixture.text(url, 'password=secret12')).toBe(hasOne)
+    expect(await fixture.text(url, 'password=walnut12')).toBe(hasOne)
   },
 )
 
@@ -191,7 +191,7 @@ test.each(FIRST_ADMIN)(
     await using fixture = new HttpFixture()
     await fixture.member.anonymousAccess.close(ADMIN, undefined)
     const url = `POST /nacos/${path}`
-    const { status, text } = await fixture.request(url, 'password=secret12')
+    const { status, text } = await fixture.request(url, 'password=walnut12')
     expect([status, (JSON.parse(text) as { message: string }).message]).toEqual([
       403,
       expect.stringContaining('`cairn user add NAME --admin`'),
@@ -213,7 +213,7 @@ test('unknown roles, repeated revocation and the admin role behave as in Nacos',
     const sign = path.includes('?') ? '&' : '?'
     return fixture.text(`${method} /nacos/v1/auth/${path}${sign}accessToken=${token}`, form)
   }
-  await send('POST users', 'username=ann&password=secret34')
+  await send('POST users', 'username=ann&password=walnut34')
   const permission = 'role=dev&resource=dev%3A*%3A*&action=r'
   expect(await send('POST permissions', permission)).toBe('400 caused: role dev not found!;')
   // A role is created when it is first granted.
@@ -241,7 +241,7 @@ test('unknown roles, repeated revocation and the admin role behave as in Nacos',
   expect(await send('POST roles', 'role=admin&username=ann')).toContain(
     'the role name admin is reserved',
   )
-  expect(await send('PUT users', 'username=bob&newPassword=secret34')).toBe(
+  expect(await send('PUT users', 'username=bob&newPassword=walnut34')).toBe(
     '400 caused: user bob not exist!;',
   )
   await fixture[Symbol.asyncDispose]()
@@ -265,7 +265,7 @@ test('the anonymous account is not listed as a Nacos user and cannot be removed'
 
 test('an account created with the role admin is an administrator', async () => {
   await using fixture = new HttpFixture()
-  await fixture.json('POST /cairn/v1/users', 'username=ops&password=secret12&role=admin,reader@dev')
+  await fixture.json('POST /cairn/v1/users', 'username=ops&password=walnut12&role=admin,reader@dev')
   expect(fixture.member.accounts.isAdmin(parseAccountName('ops'))).toBe(true)
   const [ops] = JSON.parse(await fixture.text('GET /cairn/v1/users')) as readonly object[]
   expect(ops).toMatchObject({ name: 'ops', roles: ['admin', 'reader@dev'] })
@@ -274,25 +274,25 @@ test('an account created with the role admin is an administrator', async () => {
 test('users can change their own password by supplying the old one', async () => {
   const { fixture, token } = await securedServer()
   const path = '/nacos/v3/auth/user'
-  await fixture.text(`POST ${path}?accessToken=${token}`, 'username=ann&password=secret34')
-  const login = await fixture.json(`POST ${path}/login`, 'username=ann&password=secret34')
+  await fixture.text(`POST ${path}?accessToken=${token}`, 'username=ann&password=walnut34')
+  const login = await fixture.json(`POST ${path}/login`, 'username=ann&password=walnut34')
   const own = `PUT ${path}?accessToken=${String(login['accessToken'])}`
-  const change = 'username=ann&newPassword=secret56'
+  const change = 'username=ann&newPassword=walnut56'
   expect((await fixture.request(own, change)).status).toBe(403)
-  expect((await fixture.request(own, `${change}&oldPassword=secret34`)).status).toBe(200)
-  expect((await fixture.request(own, 'username=nacos&newPassword=secret56')).status).toBe(403)
-  const again = await fixture.json(`POST ${path}/login`, 'username=ann&password=secret56')
+  expect((await fixture.request(own, `${change}&oldPassword=walnut34`)).status).toBe(200)
+  expect((await fixture.request(own, 'username=nacos&newPassword=walnut56')).status).toBe(403)
+  const again = await fixture.json(`POST ${path}/login`, 'username=ann&password=walnut56')
 
   const set = async (who: unknown, form: string): Promise<number> =>
     (await fixture.request(`PUT /cairn/v1/users/password?accessToken=${String(who)}`, form)).status
   const ann = again['accessToken']
-  expect(await set(ann, 'username=ann&newPassword=secret78')).toBe(403)
-  expect(await set(ann, 'username=ann&newPassword=secret78&oldPassword=wrong')).toBe(403)
-  expect(await set(ann, 'username=nacos&newPassword=secret78&oldPassword=secret12')).toBe(403)
-  expect(await set(ann, 'username=ann&newPassword=secret78&oldPassword=secret56')).toBe(200)
+  expect(await set(ann, 'username=ann&newPassword=walnut78')).toBe(403)
+  expect(await set(ann, 'username=ann&newPassword=walnut78&oldPassword=wrong')).toBe(403)
+  expect(await set(ann, 'username=nacos&newPassword=walnut78&oldPassword=walnut12')).toBe(403)
+  expect(await set(ann, 'username=ann&newPassword=walnut78&oldPassword=walnut56')).toBe(200)
   // Administrators need no old password, but if they supply one it must be correct.
-  expect(await set(token, 'username=nacos&newPassword=secret90&oldPassword=wrong')).toBe(403)
-  expect(await set(token, 'username=ann&newPassword=secret90')).toBe(200)
+  expect(await set(token, 'username=nacos&newPassword=walnut90&oldPassword=wrong')).toBe(403)
+  expect(await set(token, 'username=ann&newPassword=walnut90')).toBe(200)
   await fixture[Symbol.asyncDispose]()
 })
 

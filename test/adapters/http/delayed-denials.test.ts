@@ -20,11 +20,11 @@ async function refusedPoll(): Promise<{
   await fixture.text('POST /nacos/v1/cs/configs', 'tenant=prod&dataId=a&group=g&content=c')
   const { accountAdmin, sessions, access } = fixture.member
   const roles = [parseRoleName('reader@dev')]
-  await accountAdmin.create(ADMIN, { name: ann, password: 'secret34', roles, isAdmin: false })
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  await accountAdmin.create(ADMIN, { name: ann, password: 'walnut34', roles, isAdmin: false })
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  const { token = '' } = await sessions.login('ann', 'secret34', 'a')
+  const { token = '' } = await sessions.login('ann', 'walnut34', 'a')
   const list = encodeURIComponent('a\u0002g\u0002old\u0002prod\u0001')
   const headers = { 'long-pulling-timeout': '30000', accesstoken: token }
   let isAnswered = false

@@ -117,7 +117,7 @@ const PARAMS = new URLSearchParams({
   id: '1',
   ids: '1',
   username: 'eve',
-  newPassword: 'secret12',
+  newPassword: 'walnut12',
   role: 'ROLE_ADMIN',
   resource: '*:*:*',
   action: 'rw',
@@ -141,10 +141,10 @@ const ROLES = { ann: 'reader@other', ben: 'reader@public', eve: 'writer@public' 
 async function securedFixture(): Promise<HttpFixture> {
   const fixture = new HttpFixture()
   const { accountAdmin } = fixture.member
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   for (const [name, role] of Object.entries(ROLES)) {
-    const account = { name: parseAccountName(name), password: 'secret34', isAdmin: false }
+    const account = { name: parseAccountName(name), password: 'walnut34', isAdmin: false }
     await accountAdmin.create(ADMIN, { ...account, roles: [parseRoleName(role)] })
   }
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
@@ -169,7 +169,7 @@ async function headersOf(
   who: (typeof CALLERS)[number][1],
 ): Promise<Readonly<Record<string, string>>> {
   if (typeof who !== 'string') return who
-  const login = await fixture.json('POST /nacos/v1/auth/login', `username=${who}&password=secret34`)
+  const login = await fixture.json('POST /nacos/v1/auth/login', `username=${who}&password=walnut34`)
   if (who === 'eve') await fixture.member.accountAdmin.remove(ADMIN, parseAccountName(who))
   return { authorization: `Bearer ${String(login['accessToken'])}` }
 }
@@ -186,7 +186,7 @@ test.each(CALLERS)(
       if (OPEN.has(route) || isConstant(route) || isLogin || path.includes('*')) continue
       if (who === 'ben' && READING.test(route)) continue
       const query = new URLSearchParams(PARAMS)
-      if (/\/auth\/|v1\/(?:users|roles)/.test(path)) query.set('password', 'secret12')
+      if (/\/auth\/|v1\/(?:users|roles)/.test(path)) query.set('password', 'walnut12')
       else query.delete('username')
       if (/\/records?$/.test(path)) query.set('type', 'TXT')
       if (path.endsWith('/records/address')) query.set('address', '10.0.0.7')
@@ -226,7 +226,7 @@ test.each([
   if (isState) expect(await login()).toContain('"auth_enabled":"true","login_page_enabled":"true"')
   expect(await get()).toBe('')
   expect(await get({ authorization: 'Bearer abc' })).toBe('')
-  expect(await get({ username: 'ann', password: 'secret34' })).toBe('0.1.0')
+  expect(await get({ username: 'ann', password: 'walnut34' })).toBe('0.1.0')
   await fixture.member.accountAdmin.setAdmin(ADMIN, ANONYMOUS, true)
   expect(await get()).toBe('0.1.0')
   if (isState) expect(await login()).toContain('"auth_enabled":"false"')

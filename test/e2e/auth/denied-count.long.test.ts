@@ -33,6 +33,7 @@ test('commands that succeed with limited permissions are not counted as denied',
     method: 'DELETE',
   })
   expect(await removal.text()).toBe('ok')
+  await run('role grant anonymous metrics')
   await run('auth enable --yes')
   expect(await run('history cart.shop.prod.nacos', upperCase)).toContain('joined')
   await run('register pay 127.0.0.2:80 --persistent --group shop --namespace prod', key)

@@ -33,6 +33,7 @@ test('the printed job has a key that sees all names in the metrics and nothing e
   await api.register('payroll', '127.0.0.2', 80, `&namespaceId=n1${EPHEMERAL}`)
   await cairn('user add root --admin --without-password')
   await cairn('user add nobody --without-password')
+  await cairn('role grant anonymous metrics')
   const otherKey = (await cairn('key add nobody')).stdout.trim()
   env.CAIRN_KEY = (await cairn('key add root')).stdout.trim()
   expect(await cairn('auth enable --yes')).toMatchObject({ code: 0 })

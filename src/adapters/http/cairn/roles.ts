@@ -17,7 +17,12 @@ import {
   recordResourceOf,
   type RecordRight,
 } from '../../../core/auth/record-rights.ts'
-import { ADMIN_ROLE, builtInPermissions } from '../../../core/auth/roles.ts'
+import {
+  ADMIN_ROLE,
+  builtInPermissions,
+  extendsBuiltInRole,
+  isBuiltInRole,
+} from '../../../core/auth/roles.ts'
 import { requiredParam } from '../../../core/nacos/params.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -68,10 +73,17 @@ function permissionsToJson(
       resource: resourceOf(permission),
       action: actionOf(permission),
       except: permission.except,
+      // Only the permission that opens the remaining namespaces has exceptions.
+      isAdded:
+        (permission.except === undefined && extendsBuiltInRole(role, permission)) || undefined,
     }
   })
   const recordRights = (accounts.role(role)?.recordRights ?? []).map((right) => {
-    return { resource: recordResourceOf(right), action: right.action }
+    return {
+      resource: recordResourceOf(right),
+      action: right.action,
+      isAdded: isBuiltInRole(role) || undefined,
+    }
   })
   return [...rights, ...recordRights]
 }

@@ -1,7 +1,7 @@
 import type { PermissionJson, RoleChangeResponse, RoleJson } from '../../../api/administration.ts'
 import { parseRoleName } from '../../../core/auth/ids.ts'
 import { actionOf, resourceOf } from '../../../core/auth/permissions.ts'
-import { ADMIN_ROLE, builtInPermissions, STILL_OPEN_ROLE } from '../../../core/auth/roles.ts'
+import { ADMIN_ROLE, builtInPermissions, isBuiltInRole } from '../../../core/auth/roles.ts'
 import { errorMessage, invalid } from '../../../kernel/errors.ts'
 import { callRoute, callNacosApi, checkNamespace } from '../../remote/api-client.ts'
 import { didYouMean } from '../../settings/suggest.ts'
@@ -105,7 +105,7 @@ export async function deleteRole(args: AccessArgs, context: ClientCommandContext
   const role = parseRoleName(args.positionals[0] ?? '')
   const found = await findRole(context.url, role)
   if (found === undefined) throw notFoundError('role', role)
-  if (role === ADMIN_ROLE || role === STILL_OPEN_ROLE || builtInPermissions(role) !== undefined) {
+  if (role === ADMIN_ROLE || isBuiltInRole(role)) {
     throw invalid(`the role ${role} is built in and cannot be deleted; see cairn role revoke`)
   }
   const { users } = found

@@ -2,7 +2,11 @@ import type { BackupIdentity } from '../../../adapters/backup/encryption.ts'
 import { readVerifiedLines } from '../../../adapters/backup/read-backup.ts'
 import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
 import { REVOCATION_PREFIX } from '../../../core/auth/revocations.ts'
-import { ADMINISTRATORS_KEY, AUTH_PREFIX } from '../../../core/auth/storage-format.ts'
+import {
+  ADMINISTRATORS_KEY,
+  ANONYMOUS_KEY,
+  AUTH_PREFIX,
+} from '../../../core/auth/storage-format.ts'
 import { HEAD_KEY, LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/storage-format.ts'
 import { KEY_PREFIX } from '../../../core/dns/stored/zone-keys.ts'
 import { SERVICE_PREFIX } from '../../../core/registry/storage-format.ts'
@@ -40,7 +44,8 @@ export class BackupSummary {
 
   add({ key, value }: EntryChange): void {
     if (key === LOCK_KEY) this.hasRecordLock = value !== undefined
-    else if (key !== ADMINISTRATORS_KEY) this.count++
+    // Every server writes these two entries at its first start.
+    else if (key !== ADMINISTRATORS_KEY && key !== ANONYMOUS_KEY) this.count++
     const host = value === undefined ? undefined : findDrainedHost(key, value)
     if (host === undefined) this.drainedHosts.delete(key)
     else this.drainedHosts.set(key, host)

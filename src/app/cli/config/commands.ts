@@ -11,7 +11,7 @@ import { assert } from '../../../kernel/assert.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchAllPages, ConfigApi, isLate, type Form } from '../../remote/api-client.ts'
-import { readBytes, readUtf8File, writeBytes } from './files.ts'
+import { readBytes, readUtf8File, writePrivateFile } from './files.ts'
 import { sanitizeForTerminal, formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import { runGray } from './gray.ts'
 import type { ConfigArgs } from './usage.ts'
@@ -245,7 +245,7 @@ function saveExport(
   dataIds: readonly string[],
 ): number {
   const { length } = dataIds
-  writeBytes(file, archive)
+  writePrivateFile(file, archive)
   if (output === 'table') write(`${file}: ${length} config${length === 1 ? '' : 's'}\n`)
   else write(formatRows([{ file, configs: length }], output))
   warnOfExportedCiphertext(dataIds, writeStderr)

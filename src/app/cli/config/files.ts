@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { CairnError, systemErrorCode, invalid, type ErrorCode } from '../../../kernel/errors.ts'
 
 // Reads and writes files named on the command line, with readable error messages.
@@ -32,8 +32,13 @@ export function readUtf8File(file: string): string {
   throw invalid(`${file}: not valid UTF-8: ${advice}`)
 }
 
-export function writeBytes(file: string, bytes: Uint8Array): void {
-  withFileErrors(file, () => writeFileSync(file, bytes))
+/** Writes a file that only its owner may read, also if it replaces one with a wider mode. */
+export function writePrivateFile(file: string, bytes: Uint8Array): void {
+  withFileErrors(file, () => {
+    // A device such as /dev/stdout keeps its mode.
+    if (statSync(file, { throwIfNoEntry: false })?.isFile() === true) chmodSync(file, 0o600)
+    writeFileSync(file, bytes, { mode: 0o600 })
+  })
 }
 
 /** Runs `work`, and names the file in the usual system errors. */

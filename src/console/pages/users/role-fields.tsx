@@ -16,6 +16,20 @@ export function customRoles(roles: readonly RoleJson[]): readonly RoleJson[] {
   )
 }
 
+/**
+ * Returns the built-in roles that have been given further permissions, with only those permissions.
+ * Cairn no longer allows that, but older releases did.
+ */
+export function extendedBuiltInRoles(roles: readonly RoleJson[]): readonly RoleJson[] {
+  const custom = new Set(customRoles(roles))
+  return roles
+    .filter((role) => !custom.has(role))
+    .map(({ role, rights, users }) => {
+      return { role, users, rights: rights.filter(({ isAdded }) => isAdded === true) }
+    })
+    .filter(({ rights }) => rights.length > 0)
+}
+
 interface Props {
   readonly roles: readonly RoleJson[]
   readonly mayBeNone?: boolean

@@ -4,7 +4,7 @@ import { Button } from '../../components/button.tsx'
 import { FormField, FormDialog, type FormValues } from '../../components/form-dialog.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { submitPermissionGrant, submitPermissionRevoke } from './actions.ts'
-import { NamespaceSelect, customRoles } from './role-fields.tsx'
+import { NamespaceSelect, customRoles, extendedBuiltInRoles } from './role-fields.tsx'
 import { usersTexts } from './texts.ts'
 import { permissionLabel } from './permission-labels.ts'
 
@@ -18,6 +18,7 @@ export function RolesPanel({ roles, refetch }: Props) {
   const texts = usersTexts()
   const [isNew, setNew] = useState(false)
   const custom = customRoles(roles)
+  const listed = [...custom, ...extendedBuiltInRoles(roles)]
   return (
     <section class="panel">
       <header>
@@ -27,10 +28,10 @@ export function RolesPanel({ roles, refetch }: Props) {
           <Button variant="small" text={texts.addPermission} onClick={() => setNew(true)} />
         </span>
       </header>
-      {custom.length > 0 && (
+      {listed.length > 0 && (
         <div class="scroll">
           <DataTable heads={[texts.role, texts.permission, [texts.users, 'narrow']]}>
-            {custom.map((role) => (
+            {listed.map((role) => (
               <Row key={role.role} role={role} refetch={refetch} />
             ))}
           </DataTable>

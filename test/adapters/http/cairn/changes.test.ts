@@ -83,12 +83,12 @@ test('config and service changes are reported only to callers who may read them'
 
   const { accountAdmin } = fixture.member
   const roles = [parseRoleName('client@shop')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  const login = 'username=ann&password=secret34'
+  const login = 'username=ann&password=walnut34'
   expect((await fixture.request(`GET /cairn/v1/changes?${login}`)).status).toBe(403)
   await fixture.text(`POST ${INSTANCE}?${ORDERS}&namespaceId=shop&${login}`)
   const [joined] = await changesOf(fixture, `namespaceId=shop&${login}`)

@@ -14,7 +14,7 @@ async function securedFixture(): Promise<HttpFixture> {
     await fixture.text(`POST /nacos/v1/ns/instance?${ORDERS}&ip=${ip}`)
   }
   const { accountAdmin } = fixture.member
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   return fixture
@@ -31,7 +31,7 @@ async function beat(fixture: HttpFixture, times: number): Promise<void> {
 
 test('an instance with denied heartbeats is distinguished from one that sends none', async () => {
   await using fixture = await securedFixture()
-  const { headers } = await fixture.request('POST /login', 'username=ops&password=secret12')
+  const { headers } = await fixture.request('POST /login', 'username=ops&password=walnut12')
   const cookie = String(headers['set-cookie']).split(';')[0] ?? ''
   const show = async (what: string): Promise<Record<string, unknown>> => {
     const { text } = await fixture.request(`GET /cairn/v1/${what}`, undefined, { cookie })
@@ -67,7 +67,7 @@ test('an instance with denied heartbeats is distinguished from one that sends no
 
 test('a service emptied by denied heartbeats reports that until its clients stop', async () => {
   await using fixture = await securedFixture()
-  const { headers } = await fixture.request('POST /login', 'username=ops&password=secret12')
+  const { headers } = await fixture.request('POST /login', 'username=ops&password=walnut12')
   const cookie = String(headers['set-cookie']).split(';')[0] ?? ''
   const needs = async (): Promise<unknown> => {
     const { text } = await fixture.request('GET /cairn/v1/overview', undefined, { cookie })

@@ -91,12 +91,12 @@ test('namespace history has service and config changes, subject to permissions',
   expect(await kindsOf(fixture, 'GET /cairn/v1/history')).toEqual(['published joined', null])
   const { accountAdmin } = fixture.member
   const roles = [parseRoleName('client@shop')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  const login = 'username=ann&password=secret34'
+  const login = 'username=ann&password=walnut34'
   expect((await fixture.request(`${PAST}&${login}`)).status).toBe(403)
   expect((await fixture.request(`GET /cairn/v1/history?${login}`)).status).toBe(403)
   expect((await fixture.request(`${PAST}&namespaceId=shop&${login}`)).status).toBe(200)

@@ -140,13 +140,13 @@ test('users see the problems of what they may read, and any loss of quorum', asy
   ]
   const { accountAdmin } = fixture.member
   const roles = [parseRoleName('reader@shop')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   expect((await fixture.request('GET /cairn/v1/overview')).status).toBe(403)
-  const shown = await fixture.json('GET /cairn/v1/overview?username=ann&password=secret34')
+  const shown = await fixture.json('GET /cairn/v1/overview?username=ann&password=walnut34')
   expect(shown).toMatchObject({
     services: 1,
     configs: 1,
@@ -197,22 +197,22 @@ test('a service whose last instance expired is reported, even after its removal'
   const { accountAdmin } = fixture.member
   for (const space of ['shop', 'prod']) {
     const roles = [parseRoleName(`reader@${space}`)]
-    const who = { name: parseAccountName(space), password: 'secret34', roles, isAdmin: false }
+    const who = { name: parseAccountName(space), password: 'walnut34', roles, isAdmin: false }
     await accountAdmin.create(ADMIN, who)
   }
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   const seenBy = async (name: string): Promise<unknown> => {
     const { needs } = await fixture.json(
-      `GET /cairn/v1/overview?username=${name}&password=secret34`,
+      `GET /cairn/v1/overview?username=${name}&password=walnut34`,
     )
     return needs
   }
   expect(await seenBy('shop')).toEqual([])
   expect(await seenBy('prod')).toEqual([need])
 
-  await fixture.text(`POST ${INSTANCE}?${billing}&username=ops&password=secret12`)
+  await fixture.text(`POST ${INSTANCE}?${billing}&username=ops&password=walnut12`)
   expect(await seenBy('prod')).toEqual([])
 })
 
@@ -263,11 +263,11 @@ test('the search for services covers only the namespaces that the caller can rea
     ['ops', undefined],
   ] as const) {
     const roles = role === undefined ? [] : [parseRoleName(role)]
-    const account = { name: parseAccountName(name), password: 'secret34', roles }
+    const account = { name: parseAccountName(name), password: 'walnut34', roles }
     await accountAdmin.create(ADMIN, { ...account, isAdmin: role === undefined })
   }
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  expect(await find('username=ann&password=secret34')).toEqual(['shop/gone'])
+  expect(await find('username=ann&password=walnut34')).toEqual(['shop/gone'])
 })
 
 test('a host is named while several services have failed on it and none is healthy', async () => {
@@ -301,14 +301,14 @@ test('a host is named while several services have failed on it and none is healt
     const roles = [parseRoleName('reader@shop')]
     await accountAdmin.create(ADMIN, {
       name: parseAccountName(name),
-      password: 'secret34',
+      password: 'walnut34',
       roles,
       isAdmin,
     })
   }
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  expect(await problems('?username=ops&password=secret34')).toHaveLength(1)
-  expect(await problems('?username=ann&password=secret34')).toEqual([])
+  expect(await problems('?username=ops&password=walnut34')).toHaveLength(1)
+  expect(await problems('?username=ann&password=walnut34')).toEqual([])
 })
 
 test('a host whose instances were deregistered is not blamed for their outages', async () => {

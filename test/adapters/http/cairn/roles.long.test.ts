@@ -160,7 +160,7 @@ test.each([
     await using fixture = await afterFailover()
     const { accountAdmin } = fixture.member
     const admin = internalGrant({ action: 'admin' })
-    const password = 'secret34'
+    const password = 'walnut34'
     const roles = [parseRoleName(role)]
     await accountAdmin.create(admin, {
       name: parseAccountName('ann'),

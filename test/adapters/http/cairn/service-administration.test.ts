@@ -39,7 +39,7 @@ class Fixture extends HttpFixture {
   async signIn(role: string): Promise<Record<string, string>> {
     const { accountAdmin } = this.member
     const admin = internalGrant({ action: 'admin' })
-    const account = { password: 'secret34', roles: [parseRoleName(role)] }
+    const account = { password: 'walnut34', roles: [parseRoleName(role)] }
     await accountAdmin.create(admin, { ...account, name: parseAccountName('ann'), isAdmin: false })
     await accountAdmin.create(admin, { ...account, name: parseAccountName('ops'), isAdmin: true })
     await accountAdmin.setAdmin(admin, ANONYMOUS, false)

@@ -102,12 +102,12 @@ test('a client sees only the services that it may read', async () => {
   const role = parseRoleName('some')
   await accountAdmin.addPermission(ADMIN, role, parseRight('public:pay:*', 'r'))
   await accountAdmin.addPermission(ADMIN, role, parseRight('public:*:naming/c-*', 'r'))
-  const ann = { name: parseAccountName('ann'), password: 'secret34', isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', isAdmin: false }
   await accountAdmin.create(ADMIN, { ...ann, roles: [role] })
-  const ops = { name: parseAccountName('ops'), password: 'secret12', isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', isAdmin: true }
   await accountAdmin.create(ADMIN, { ...ops, roles: [] })
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
-  const login = 'username=ann&password=secret34'
+  const login = 'username=ann&password=walnut34'
   expect(await namesOf(fixture, login)).toEqual(['c-half', 'f-empty'])
   expect((await fixture.request(`GET /cairn/v1/services?namespaceId=b&${login}`)).status).toBe(403)
   expect((await fixture.request(`GET /cairn/v1/service?serviceName=c-half&${login}`)).status).toBe(

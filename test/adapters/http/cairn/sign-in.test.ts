@@ -26,9 +26,9 @@ async function securedFixture(): Promise<HttpFixture> {
     parseRight('prod:pay:naming/*', 'r'),
   )
   const roles = [parseRoleName('writer@shop'), parseRoleName('payer')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   return fixture
@@ -57,7 +57,7 @@ const PROD = {
 
 test('signing in sets an HttpOnly cookie that works like a token', async () => {
   await using fixture = await securedFixture()
-  const signIn = await fixture.request('POST /login', 'username=ann&password=secret34')
+  const signIn = await fixture.request('POST /login', 'username=ann&password=walnut34')
   expect(signIn.status).toBe(200)
   const [cookie = '', ...rest] = String(signIn.headers['set-cookie']).split('; ')
   expect(rest).toEqual(['HttpOnly', 'SameSite=Strict'])
@@ -93,10 +93,10 @@ test('a signed-out browser gets 401, also from the Nacos API', async () => {
 test('signing out ends only the session of that browser', async () => {
   await using fixture = await securedFixture()
   const signIn = async (): Promise<string> => {
-    const { headers } = await fixture.request('POST /login', 'username=ann&password=secret34')
+    const { headers } = await fixture.request('POST /login', 'username=ann&password=walnut34')
     return String(headers['set-cookie']).split(';')[0] ?? ''
   }
-  const program = await fixture.json('POST /nacos/v1/auth/login', 'username=ann&password=secret34')
+  const program = await fixture.json('POST /nacos/v1/auth/login', 'username=ann&password=walnut34')
   const first = await signIn()
   const other = await signIn()
   const list = 'GET /nacos/v1/ns/instance/list?serviceName=a&namespaceId=shop'
@@ -117,7 +117,7 @@ test('signing out ends only the session of that browser', async () => {
 
 test('a page of another origin changes nothing with the cookie', async () => {
   await using fixture = await securedFixture()
-  const signIn = await fixture.request('POST /login', 'username=ann&password=secret34')
+  const signIn = await fixture.request('POST /login', 'username=ann&password=walnut34')
   const [cookie = ''] = String(signIn.headers['set-cookie']).split('; ')
   const register = `${INSTANCE}&namespaceId=shop&serviceName=new`
   const send = async (origin: string): Promise<number> =>
@@ -133,7 +133,7 @@ test('over TLS the cookie has the Secure attribute', async () => {
   expect(signOut.headers['set-cookie']).toBe('cairn=; HttpOnly; SameSite=Strict; Secure')
 })
 
-test.each(['username=ann&password=wrong', 'username=nobody&password=secret34', ''])(
+test.each(['username=ann&password=wrong', 'username=nobody&password=walnut34', ''])(
   'sign-in fails with %s, even with authentication disabled',
   async (form) => {
     await using fixture = await securedFixture()
@@ -165,7 +165,7 @@ test('anonymous users can read their identity, and are admins if auth is disable
 
 test('a username and password identify the caller on the first request', async () => {
   await using fixture = await securedFixture()
-  const query = 'username=ann&password=secret34'
+  const query = 'username=ann&password=walnut34'
   expect(await fixture.json(`GET /cairn/v1/me?${query}`)).toMatchObject({ name: 'ann' })
 })
 
@@ -181,7 +181,7 @@ function cookieOf({ headers }: Awaited<ReturnType<HttpFixture['request']>>): str
 async function consoleLogin(fixture: HttpFixture): Promise<SessionHeaders> {
   const response = await fixture.request(
     'POST /login',
-    'username=ann&password=secret34&session=console',
+    'username=ann&password=walnut34&session=console',
   )
   const { session }: { session: { secret: string } } = JSON.parse(response.text)
   return { cookie: cookieOf(response), 'cairn-session': session.secret }
@@ -254,7 +254,7 @@ test('signing out ends every token of a console session', async () => {
 
 test('a plain login and a Nacos token last 30 days, and cannot be renewed', async () => {
   await using fixture = await securedFixture()
-  const form = 'username=ann&password=secret34'
+  const form = 'username=ann&password=walnut34'
   const plain = {
     cookie: cookieOf(await fixture.request('POST /login', form)),
     'cairn-session': 'stale',

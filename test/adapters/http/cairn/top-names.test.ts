@@ -47,14 +47,14 @@ test('a reader sees only the names of services that it may read', async () => {
   await using fixture = withNames()
   const { accountAdmin } = fixture.member
   const roles = [parseRoleName('reader@shop')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(ADMIN, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(ADMIN, ops)
   await accountAdmin.setAdmin(ADMIN, ANONYMOUS, false)
   const seenBy = (who: string): Promise<unknown> => fixture.json(`${PATH}?limit=1&${who}`)
-  expect(await seenBy('username=ann&password=secret34')).toMatchObject({ names: [CART] })
-  expect(await seenBy('username=ops&password=secret12')).toMatchObject({
+  expect(await seenBy('username=ann&password=walnut34')).toMatchObject({ names: [CART] })
+  expect(await seenBy('username=ops&password=walnut12')).toMatchObject({
     names: [{ name: 'orders.nacos' }],
   })
   expect((await fixture.request(PATH)).status).toBe(403)

@@ -75,12 +75,12 @@ test('a reader cannot change weights or metadata', async () => {
   const { accountAdmin } = fixture.member
   const admin = internalGrant({ action: 'admin' })
   const roles = [parseRoleName('reader@public')]
-  const ann = { name: parseAccountName('ann'), password: 'secret34', roles, isAdmin: false }
+  const ann = { name: parseAccountName('ann'), password: 'walnut34', roles, isAdmin: false }
   await accountAdmin.create(admin, ann)
-  const ops = { name: parseAccountName('ops'), password: 'secret12', roles: [], isAdmin: true }
+  const ops = { name: parseAccountName('ops'), password: 'walnut12', roles: [], isAdmin: true }
   await accountAdmin.create(admin, ops)
   await accountAdmin.setAdmin(admin, ANONYMOUS, false)
-  const login = { username: 'ann', password: 'secret34' }
+  const login = { username: 'ann', password: 'walnut34' }
   expect((await fixture.request(WEIGHTS, bodyOf('1 1 5'), login)).status).toBe(403)
   const metadata = JSON.stringify({ serviceName: 'orders', from: {}, to: { a: 'b' } })
   const changed = await fixture.request('PUT /cairn/v1/service/metadata', metadata, login)

@@ -178,7 +178,9 @@ test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the h
   expect(await server.logged('dns_address_not_bound')).toMatchObject({ address: '10.98.0.1' })
   // That name server remains an upstream server.
   expect(server.log.filter(({ how }) => how === 'is_own')).toEqual([])
-  for (const client of ['192.0.2.5', '100.64.0.200']) expect(ask(client)).toMatch(/rd;.*ANSWER: 2/)
+  // A local route is no attached network, so it neither opens forwarding nor makes a client nearby.
+  expect(ask('100.64.0.200')).toMatch(/rd;.*ANSWER: 2/)
+  expect(ask('192.0.2.5')).toContain('REFUSED')
 
   host.inside(`ip link add vpn type veth peer name vpn-peer; ip addr add 100.64.0.1/24 dev vpn
     ip link set vpn up; ip link set vpn-peer up`)

@@ -25,7 +25,7 @@ import { DnsFixture, query, RESPONDER, type TestQueryOptions } from '../answer/f
 import { answerTo, nameIn, type AnswerParts } from './upstream-message.ts'
 
 export const LIMITS = { randomizesCase: true, ttlMax: 86_400, negativeTtlMax: 3_600 }
-export const RESERVED: SpecialUseSettings = {
+const RESERVED: SpecialUseSettings = {
   forwardsPrivateReverse: true,
   forwardsSingleLabels: true,
 }

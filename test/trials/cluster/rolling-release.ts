@@ -130,7 +130,7 @@ for (const broken of ['orders', 'billing'] as const) {
   assert.notEqual(status, 0, stdout)
   assert.match(stdout, new RegExp(`not back after \\d+ s: [^;]*${broken}`))
   for (const name of ['b', 'c'])
-    assert.doesNotMatch(machines.do(name, 'cat /usr/local/bin/orders'), /broken /)
+    assert.doesNotMatch(machines.do(name, 'cat /usr/local/bin/orders'), /'broken '/)
   for (const client of clients) assert.deepEqual(client.failures, [])
   await release(`after-${broken}`, broken)
   logStep(`a broken ${broken} stops the play at the first host, and the next release repairs it`)

@@ -134,7 +134,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     })
   })
 
-  test('a drained instance is safe to stop when Nacos clients no longer use it', async () => {
+  test('an instance drained only from DNS is safe to stop when Nacos clients no longer use it', async () => {
     const api = new NacosApi(server().url)
     for (const ip of ['10.0.0.1', '10.0.0.2']) await api.register('used', ip, 80)
     using client = new GrpcClient(server().grpc)
@@ -143,7 +143,9 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     await client.request('SubscribeServiceRequest', subscribe('used'))
     await browser.visit(pageOf('used'), async (page) => {
       const row = page.getByRole('row', { name: '10.0.0.1:80' })
-      await row.getByRole('button', { name: 'Drain' }).click()
+      await row.waitFor()
+      const id = 'serviceName=used&ip=10.0.0.1&port=80'
+      await api.call('POST', `/cairn/v1/instance/drain?${id}&nacos=false`)
       const note = page.getByRole('row', { name: 'DNS caches have expired.' })
       await note
         .getByText('1 Nacos client still uses this instance. Take it offline too.')

@@ -295,6 +295,9 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
         .waitFor()
       await drain()
       await page.getByText('All instances are out of traffic.').waitFor()
+      // Without the host's rule, an instance that registers later gets traffic.
+      await api().call('DELETE', `/cairn/v1/hosts/drain?ip=${host}`)
+      await api().call('POST', `/cairn/v1/hosts/drain?ip=${host}&keep=false`)
       await api().register('late', host, 82, '&namespaceId=elsewhere')
       await page.getByText('Not safe to stop: 1 instance').waitFor()
       const late = `serviceName=late&ip=${host}&port=82&namespaceId=elsewhere&ephemeral=false`

@@ -24,7 +24,7 @@ describe.each([
   test.each([
     `GET ${INSTANCE}?clusterName=east&`,
     `PATCH ${INSTANCE}?weight=2&`,
-    'POST /cairn/v1/instance/drain?',
+    'POST /cairn/v1/instance/drain?nacos=false&',
     'POST /cairn/v1/instance/override?weight=2&',
     'GET /cairn/v1/instance/checks?',
   ])('is found by %s, and keeps its spelling', async (request) => {
@@ -76,7 +76,7 @@ describe.each([
 test('a drain covers two spellings of an address, and a deregistration only its own', async () => {
   await using fixture = new HttpFixture()
   for (const ip of ['[fd00::7]', 'fd00::7']) await fixture.text(`POST ${INSTANCE}?${at(ip)}`)
-  await fixture.text(`POST /cairn/v1/instance/drain?${at('fd00:0::7')}`)
+  await fixture.text(`POST /cairn/v1/instance/drain?${at('fd00:0::7')}&nacos=false`)
   expect(await instancesOf(fixture)).not.toContainEqual(expect.objectContaining({ drain: null }))
   await fixture.text(`DELETE ${INSTANCE}?${at('fd00::7')}`)
   expect(await fixture.hosts('serviceName=web')).toBe('[fd00::7]:80/DEFAULT+')

@@ -81,12 +81,12 @@ export const BREAKS: readonly Break[] = [
       {
         command: 'cairn host undrain 127.0.1.7 -o json',
         before: ':80"]',
-        after: ':80","ended --keep for 127.0.1.7"]',
+        after: ':80","instances that register on 127.0.1.7 get traffic again"]',
       },
       {
         command: 'cairn host drain 127.0.1.1 --keep --yes -o json',
         before: ':80"]',
-        after: ':80","instances that register on 127.0.1.1 are drained for the next 7 days"]',
+        after: ':80","instances that register on 127.0.1.1 are drained until cairn host undrain"]',
       },
       {
         command: 'cairn record show git.outage.example',
@@ -107,6 +107,16 @@ export const BREAKS: readonly Break[] = [
         command: 'cairn record list --zone outage.example',
         before: 'absent.nacos.',
         after: 'absent.nacos.  target missing',
+      },
+    ],
+  },
+  {
+    upgradeStep: 'If Nacos clients must keep calling a drained instance, pass `--nacos=false`',
+    transcript: [
+      {
+        command: 'cairn service list -o json',
+        before: '"overridden":3,"drained":3,"offDrained":2',
+        after: '"overridden":4,"drained":3,"offDrained":3',
       },
     ],
   },

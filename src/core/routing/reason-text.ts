@@ -25,7 +25,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   unhealthy: 'marked unhealthy through the API',
   disabled: 'drained or disabled by an operator',
   weight_zero: 'weight is 0',
-  drained: 'drained: not returned until you run cairn instance undrain',
+  drained: 'drained by an operator',
   no_address: 'the host is not an IP address and cannot be returned as a CNAME',
   no_target: 'the host is neither an IP address nor a valid DNS name',
   wrong_family: 'the address family (IPv4 or IPv6) does not match the query type',

@@ -32,17 +32,12 @@ async function serveImport(http: HttpFixture): Promise<Run> {
   }
 }
 
-test('commands say that clients keep a drained import only with nacos_routing=false', async () => {
+test.each([INSTANCE_DRAIN, HOST_DRAIN])('%s hides an import also without routing', async (line) => {
   await using http = new HttpFixture()
   const run = await serveImport(http)
   await run('service set web nacos_routing=false')
-  expect(await run(HOST_DRAIN)).toContain('keep using')
-  await expect(run(INSTANCE_DRAIN, 'nacos')).rejects.toThrow('keep using')
+  expect(await run(line)).not.toContain('keep using')
   http.clock.pass(6_000)
-  expect(await http.hosts('serviceName=web')).toContain(IMPORTED.ip)
-  await run('service set web nacos_routing=')
-  expect(await run(HOST_DRAIN)).not.toContain('keep using')
-  expect(await run(INSTANCE_DRAIN, 'nacos')).not.toContain('keep using')
   expect(await http.hosts('serviceName=web')).not.toContain(IMPORTED.ip)
 })
 

@@ -227,7 +227,9 @@ test('drain and override accept the DNS name of a service', async () => {
   expect(await cairn(`instance drain ${target}`)).toMatch(
     /^shop@@orders 10\.0\.0\.7:80 is drained/m,
   )
-  expect(await cairn('why orders', scope)).toMatch(/ 10\.0\.0\.7:80 .*draining.*weight 2/)
+  expect(await cairn('why orders', scope)).toMatch(
+    / 10\.0\.0\.7:80 .*drained.*weight 2 instead of 1\)/,
+  )
   // Without the zone, or with a group, the argument is only ever a service name.
   const missing = { code: 'not_found' }
   await expect(cairn('instance drain orders.shop.prod 10.0.0.7:80')).rejects.toMatchObject(missing)
@@ -419,7 +421,7 @@ test('a service whose name looks like a DNS name keeps that name', async () => {
 test('an instance registered with a check is pending in why, services and history', async () => {
   const flags = { ...PERSISTENT, check: 'https:/healthz,interval=5s,rise=2' }
   expect(await cairn('register web :8443', flags)).toMatch(
-    /check of web to https:\/healthz,interval=5s,rise=2,status=200\n.*registered .*pending/s,
+    /check of web to https:\/healthz,interval=5s,rise=2,all_instances=false,status=200\n.*registered .*pending/s,
   )
   expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
   expect(await cairn('service list')).toMatch(/\nweb +stopped +0\/1 .*starting/)

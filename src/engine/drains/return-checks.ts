@@ -1,7 +1,9 @@
 import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
 import type { Finding } from '../../core/health/opinions.ts'
 import { describeFailure } from '../../core/registry/check-failures.ts'
+import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
+import type { Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { CheckTrials } from '../health/check-trials.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -88,6 +90,7 @@ export class ReturnChecks {
   ): string | undefined {
     const instance = this.#deps.registry.find(ref, key)
     if (instance === undefined) return NOT_REGISTERED
+    if (isStopping(instance)) return 'it is disabled or has weight 0, as after a stop hook'
     if (finding !== undefined && hasFailed(finding))
       return `its check fails: ${describeFailure(finding.error) ?? finding.error}`
     if (hasCheck && finding === undefined) return 'Cairn was too busy to check it'
@@ -96,6 +99,16 @@ export class ReturnChecks {
 }
 
 export const NOT_REGISTERED = 'it is not registered'
+
+/**
+ * Returns true if an instance is out of traffic until its application registers again. Nobody waits
+ * for one that an operator has taken out for good.
+ */
+function isStopping(instance: Instance): boolean {
+  const { enabled, weight, kind, override } = withoutDrains(instance)
+  if (enabled && weight > 0) return false
+  return kind === 'persistent' ? override?.twinUndo !== undefined : override?.scope !== 'address'
+}
 
 function hasFailed({ outcome }: Finding): boolean {
   return outcome === 'failed' || outcome === 'silent'

@@ -11,13 +11,13 @@ import {
 import type { ServiceStatuses, Severity } from '../../core/routing/name-status.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
-import { countStates } from './service-counts.ts'
+import { countStates, type InstanceStateCounts } from './service-counts.ts'
 
 /** Maximum number of hidden services that `select` examines in each class. */
 const SKIPPED_MAX = 2_000
 const PROBLEMS = ['down', 'drained', 'degraded'] as const
 
-type InstanceCounts = Readonly<Record<InstanceStateCode, number>>
+type InstanceCounts = Pick<InstanceStateCounts, InstanceStateCode | 'offDrained'>
 
 /** The services that fit in the metrics, most severe first. */
 export interface ServiceSelection {

@@ -1,4 +1,5 @@
 import { hashLabel } from '../../core/dns/labels.ts'
+import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import {
   emptyService,
@@ -196,6 +197,7 @@ function hasInstanceIn(
 ): boolean {
   if (state === undefined) return true
   if (state === 'empty') return instances.size === 0
+  if (state === 'draining' && instances.list.some(isDisabledByDrain)) return true
   return instances.list.some((instance) => instanceStateOf(instance) === state)
 }
 

@@ -29,6 +29,9 @@ const throughNacos: Step = (settings) => {
 const inCluster: Step = (settings) =>
   setCheck(settings, DEFAULT_CLUSTER, parseCheck({ type: 'tcp' })).settings
 
+const registerInCluster: Step = (settings) =>
+  setCheck(settings, DEFAULT_CLUSTER, { ...parseCheck(OTHER), keepsScope: true }).settings
+
 const stored: Step = (settings) => readServiceSettings(encodeServiceSettings(settings))
 
 function play(steps: readonly Step[]): ServiceSettings {
@@ -50,6 +53,7 @@ test.each<[string, readonly Step[], boolean]>([
   ['a check from register', [register(HTTP)], false],
   ['that check, then in a file', [register(HTTP), declare(HTTP)], true],
   ['a declared check, changed by register', [declare(HTTP), register(OTHER)], true],
+  ['that check, replaced by register in a cluster', [declare(HTTP), registerInCluster], true],
   ['a narrow check, repeated by register', [declare(NARROW), register(HTTP)], false],
 ])('%s runs on an instance that registers itself: $2', (_, steps, isChecked) => {
   expect(healthCheckOf(instance(1), play(steps)) !== undefined).toBe(isChecked)

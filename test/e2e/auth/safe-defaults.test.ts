@@ -42,7 +42,7 @@ test('a built-in role gets no further permission, but can have its own back', as
   }
   const own = 'roles/rights?role=reader@public&resource=public:*:*&action=r'
   expect(await call('DELETE', own)).toBe('200 {}')
-  expect(await call('POST', own)).toBe('200 {}')
+  expect(await call('POST', own)).toBe('200 {"changed":true}')
 })
 
 test('an export is private, also if it replaces a readable file', async () => {

@@ -22,6 +22,7 @@ test('cairn status and the metrics name a dead upstream, a failed join and a bad
   const unknown = key.replace(/(?<=^cairn_)./, (digit) => (digit === '0' ? '1' : '0'))
   expect((await scrape(`Bearer ${unknown}`)).status).toBe(200)
   await cairn('auth enable --yes')
+  await cairn('role grant anonymous metrics')
   const headers = [
     `Bearer ${key}`,
     'Bearer proxy',

@@ -74,7 +74,9 @@ export function declareServiceHealthMetrics({ gauge }: MetricCollectors<ServiceS
 function* instanceRows({ services }: ServiceSelection): Iterable<MetricRow> {
   for (const { ref, counts } of services) {
     const { namespace, group, name } = ref
-    const { well, unhealthy, draining, off } = counts
+    const { well, unhealthy, offDrained = 0 } = counts
+    const draining = counts.draining + offDrained
+    const off = counts.off - offDrained
     yield [namespace, group, name, 'healthy', well]
     if (unhealthy > 0) yield [namespace, group, name, 'unhealthy', unhealthy]
     if (draining > 0) yield [namespace, group, name, 'draining', draining]

@@ -6,6 +6,7 @@ import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
+import { warnOfDelayedRouting } from './delayed-routing.ts'
 
 const OUTAGES: ReadonlySet<string> = new Set([
   'no_healthy_instance',
@@ -36,6 +37,7 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
     }
     context.writeStderr(`stop ${version}, and then remove the split with cairn canary finish\n`)
+    await warnOfDelayedRouting(params, context)
   }
   if (owners.length > 0) {
     const advice = 'cairn apply keeps this decision until that split changes'

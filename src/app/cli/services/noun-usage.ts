@@ -130,10 +130,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       summary: 'add a persistent instance, which gets traffic once it passes a check',
       flags: {
         ...VALUES,
-        check: valueFlag(
-          'CHECK',
-          "set the service's health check; none for an instance without TCP",
-        ),
+        check: valueFlag('CHECK', 'set the check of the whole service; none if it has no TCP port'),
         ...GUARD_FLAGS,
       },
     },

@@ -13,10 +13,10 @@ export function needsAttention({ status: { status, reasons } }: ServiceSummaryJs
 }
 
 export function matchesStateFilter(row: ServiceSummaryJson, filter: Filter): boolean {
-  const { well, unhealthy, draining, off } = row
+  const { well, unhealthy, draining, off, offDrained = 0 } = row
   if (filter === 'down' || filter === 'degraded') return row.status.status === filter
   if (filter === 'empty') return well + unhealthy + draining + off === 0
-  return (filter === 'draining' ? draining : off) > 0
+  return (filter === 'draining' ? draining + offDrained : off - offDrained) > 0
 }
 
 /** The sort column of the service list. '' keeps the server's order, degraded services first. */

@@ -33,7 +33,10 @@ export function setCheck(
   input: CheckInput | undefined,
 ): CheckChange {
   const existing = cluster === undefined ? before.check : ownCheckerOf(before.clusters.get(cluster))
-  const checker = input && withScope(replaceChecker(input, existing), existing, input)
+  // A cluster without a check of its own has inherited the service's.
+  const replaced = existing ?? before.check
+  const wasOnAll = replaced !== undefined && coversAll(replaced)
+  const checker = input && withScope(replaceChecker(input, existing), existing, input, wasOnAll)
   const result = { checker, isPasswordChanged: passwordOf(checker) !== passwordOf(existing) }
   if (isSameChecker(checker, existing)) return { ...result, settings: before }
   if (cluster === undefined) return { ...result, settings: { ...before, check: checker } }
@@ -58,14 +61,18 @@ function replaceChecker({ checker, hasPassword }: CheckInput, existing?: Checker
  * - A registration's check runs on other instances only if the check that it replaces did.
  * - Any other check runs on all instances, unless its option `all_instances` says otherwise.
  */
-function withScope(given: Checker, existing: Checker | undefined, input: CheckInput): Checker {
+function withScope(
+  given: Checker,
+  existing: Checker | undefined,
+  input: CheckInput,
+  wasOnAll: boolean,
+): Checker {
   if (given.type === 'NONE') return given
   const keepsScope = input.keepsScope === true && given.allInstances === undefined
   const { defaultsToAll: _, ...stored } = existing ?? given
   const { allInstances } = stored
   const checker = keepsScope && allInstances !== undefined ? { ...given, allInstances } : given
   if (existing !== undefined && isSameChecker(checker, stored)) return existing
-  const wasOnAll = existing !== undefined && coversAll(existing)
   if (keepsScope && !wasOnAll) return { ...checker, allInstances: false }
   return { ...checker, defaultsToAll: true }
 }

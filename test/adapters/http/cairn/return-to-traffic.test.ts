@@ -111,6 +111,26 @@ test('host undrain --wait names what is not back, returns the rest, and can be r
   expect(await send(http, `GET host?ip=${IP}`)).toMatchObject({ rules: [] })
 })
 
+test.each(['enabled=false', 'weight=0'])('a host is not back after the hook %s', async (hook) => {
+  await using http = await start(true)
+  await send(http, `POST hosts/drain?ip=${IP}`)
+  await http.text(`PUT /nacos/v1/ns/instance?${WHO}&${hook}&${LEASE}`)
+  const undrain = `DELETE hosts/drain?ip=${IP}&ifReady=true`
+  expect(await send(http, undrain)).toMatchObject({ awaited: [{ name: 'web' }] })
+  await http.text(`DELETE /nacos/v1/ns/instance?${WHO}`)
+  await register(http, WHO)
+  expect(await http.hosts('serviceName=web')).toBe(FIRST)
+  expect(await send(http, undrain)).toMatchObject({ awaited: [] })
+})
+
+test('a host is back although an operator has disabled one of its instances', async () => {
+  await using http = await start(false)
+  await send(http, `POST instance/override?${WHO}&enabled=false`)
+  await send(http, `POST hosts/drain?ip=${IP}`)
+  const undrain = `DELETE hosts/drain?ip=${IP}&ifReady=true`
+  expect(await send(http, undrain)).toMatchObject({ awaited: [] })
+})
+
 test.each([
   ['passes', HEALTHY_TARGET, { state: 'well' }],
   ['fails', REFUSED, { reason: 'pending', error: 'refused' }],

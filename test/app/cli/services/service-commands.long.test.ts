@@ -421,7 +421,7 @@ test('a service whose name looks like a DNS name keeps that name', async () => {
 test('an instance registered with a check is pending in why, services and history', async () => {
   const flags = { ...PERSISTENT, check: 'https:/healthz,interval=5s,rise=2' }
   expect(await cairn('register web :8443', flags)).toMatch(
-    /check of web to https:\/healthz,interval=5s,rise=2,all_instances=false,status=200\n.*registered .*pending/s,
+    /check of web to https:\/healthz,interval=5s,rise=2,.*status=200\n.*registered .*pending/s,
   )
   expect(await cairn('why web')).toMatch(/A: NOERROR, no records.*\nno +127.0.0.1:8443 .*pending/s)
   expect(await cairn('service list')).toMatch(/\nweb +stopped +0\/1 .*starting/)

@@ -43,7 +43,7 @@ export async function trySelfSubscriber(folder: string): Promise<string> {
   }
   await call('POST', 'instance', `ip=10.9.1.1&port=80&metadata=${LONG_LEASE},track=canary`)
   // The canary has the largest weight, so every other instance changes the provider's weight.
-  const split = ['service', 'set', 'stock', 'split=track=canary:60']
+  const split = ['service', 'set', 'stock', 'split=track=canary:60', '--accept-all']
   assert.equal((await runCairn([...split, '--server', server.url])).code, 0)
   using provider = startProvider(server, folder)
   await provider.waitForLine('started')

@@ -24,7 +24,7 @@ const members = new Map<string, TestServer>()
 async function startMember(name: string, command?: string, home?: string): Promise<TestServer> {
   const flags = [...cluster.flagsOf(name), ...(name === 'a' ? SERVER_FLAGS : ['--health.checks'])]
   const server = await TestServer.start({ command, flags }, home)
-  await operate(server, 'health --wait 90', command)
+  await operate(server, `health --wait 90 --dns.port=${server.dns}`, command)
   members.set(name, server)
   return server
 }

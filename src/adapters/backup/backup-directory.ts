@@ -23,6 +23,9 @@ const NAME = /^cairn-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ\.backup(\.part)?$/
 const RESERVE_BYTES_MAX = 2 ** 30
 const RESERVE_SHARE = 0.1
 
+/** Thrown for a backup that would use up the reserve of free space. */
+class ReserveError extends CairnError {}
+
 export interface BackupDirectory {
   readonly path: string
   /** Number of most recent backups to retain. */
@@ -32,7 +35,8 @@ export interface BackupDirectory {
 
 /**
  * Writes a backup named after the current time. Deletes excess old backups once the new one is
- * complete. Throws, and leaves no file, if the backup would use up the reserve of free space.
+ * complete, or earlier if it needs their space. Throws, and leaves no file, if the backup would
+ * still use up the reserve of free space.
  */
 export async function addBackup(
   store: DurableStore,
@@ -45,24 +49,52 @@ export async function addBackup(
   const file = join(path, name)
   const others = (await readdir(path)).filter((other) => NAME.test(other) && other !== name)
   for (const other of others) if (other.endsWith('.part')) await rm(join(path, other))
-  const pages = whileSpaceLasts(streamBackup(store, files), path)
-  const written = await writeBackup(pages, file, { recipients })
+  const write = async (): Promise<BackupWriteResult> => {
+    try {
+      const pages = whileSpaceLasts(streamBackup(store, files), path)
+      return await writeBackup(pages, file, { recipients })
+    } catch (error) {
+      if (error instanceof ReserveError && (await deleteOldestForSpace(path))) return write()
+      throw error
+    }
+  }
+  const written = await write()
   const complete = others.filter((other) => other.endsWith('.backup')).toSorted()
   const old = complete.slice(0, Math.max(0, complete.length - keep + 1))
-  for (const other of old) await rm(join(path, other))
+  for (const other of old) await rm(join(path, other), { force: true })
   return { ...written, file }
+}
+
+/**
+ * Deletes the oldest backup, and returns true if it did. The newest one always stays. So do all
+ * others if even their space would not be enough for another backup of the newest one's size.
+ */
+async function deleteOldestForSpace(path: string): Promise<boolean> {
+  const [newest, ...older] = (await listBackups(path, Infinity)).backups
+  const oldest = older.at(-1)
+  if (newest === undefined || oldest === undefined) return false
+  const { spareBytes } = await measureSpace(path)
+  if (older.reduce((sum, { bytes }) => sum + bytes, spareBytes) < newest.bytes) return false
+  await rm(join(path, oldest.name))
+  return true
+}
+
+/** `spareBytes` is the free space beyond the reserve, and negative once the reserve is in use. */
+async function measureSpace(path: string): Promise<Record<'reserve' | 'spareBytes', number>> {
+  const { bavail, blocks, bsize } = await statfs(path)
+  const reserve = Math.min(RESERVE_BYTES_MAX, blocks * bsize * RESERVE_SHARE)
+  // Some network file systems report no size at all.
+  return { reserve, spareBytes: blocks > 0 ? bavail * bsize - reserve : Infinity }
 }
 
 /** Checks before each page, because the size of a backup is unknown until it is written. */
 async function* whileSpaceLasts(pages: AsyncIterable<string>, path: string): BackupChunks {
   for await (const page of pages) {
-    const { bavail, blocks, bsize } = await statfs(path)
-    const reserve = Math.min(RESERVE_BYTES_MAX, blocks * bsize * RESERVE_SHARE)
-    // Some network file systems report no size at all.
-    if (blocks > 0 && bavail * bsize - Buffer.byteLength(page) < reserve) {
+    const { reserve, spareBytes } = await measureSpace(path)
+    if (spareBytes < Buffer.byteLength(page)) {
       const problem = `the backup would leave less than ${Math.ceil(reserve / 2 ** 20)} MiB free`
       const advice = 'free some space, or set backup.dir to another disk'
-      throw new CairnError('too_large', `${problem}: ${advice}`)
+      throw new ReserveError('too_large', `${problem}: ${advice}`)
     }
     yield page
   }

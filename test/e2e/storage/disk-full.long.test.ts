@@ -62,6 +62,26 @@ test.skipIf(!canMount)(
   },
 )
 
+test.skipIf(!canMount).each([
+  { free: 'the space of one old backup is enough', others: '8200K', event: 'backup_made', left: 2 },
+  { free: 'all old backups are too small', others: '8900K', event: 'backup_failed', left: 3 },
+])('near the reserve, $left old backups stay if $free', async ({ others, event, left }) => {
+  // Of the 10 MiB, the old backups take 1,200 KiB, and the reserve is 1,024 KiB.
+  const old = [1, 2, 3].map((day) => `cairn-2020-01-0${day}T03-17-00Z.backup`)
+  const script = [
+    'mkdir disk && mount -t tmpfs -o size=10m none disk',
+    `head -c ${others} /dev/zero >disk/other`,
+    ...old.map((name) => `head -c 400K /dev/zero >disk/${name}`),
+    'exec "$@"',
+  ].join(' && ')
+  const wrapper = [...inOwnMounts(script), 'sh']
+  const flags = ['--backup.dir=../disk']
+  await using server = await TestServer.start({ wrapper, flags, makesBackups: true })
+  await server.logged(event)
+  const names = readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'disk'))
+  expect(names.filter((name) => old.includes(name)).toSorted()).toEqual(old.slice(-left))
+})
+
 test.skipIf(!canMount)(
   'a full disk rejects only durable writes, until there is space again',
   async () => {

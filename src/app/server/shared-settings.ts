@@ -12,6 +12,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../kernel/json.ts'
+import { isFormerDefault } from '../settings/former-defaults.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BundledZone, SharedBundle } from '../settings/shared-bundle.ts'
@@ -20,16 +21,6 @@ import type { ClusterBackupSchedule } from './backup-schedule.ts'
 const TOPIC = 'shared-settings'
 /** The time that another member has to read, compress and send its zone files. */
 const FETCH_TIMEOUT_MS = millis(20_000)
-
-/**
- * The defaults of the previous release that have changed since, in their formatted form. A member
- * of that release omits such a value from its digests, even if its settings file spells it out.
- */
-const FORMER_DEFAULTS: Readonly<Record<string, string>> = {
-  'dns.forward_order': '"fastest"',
-  'dns.forward_single_labels': 'true',
-  'dns.forward_private_reverse': 'true',
-}
 
 interface SharedSettingsDeps {
   readonly settings: Settings
@@ -79,11 +70,11 @@ export class SharedSettingsSource {
     const zones = (this.#deps.dns.zoneSources ?? []).flatMap(({ zone, digest }) =>
       digest === undefined ? [] : [[zone, digest] as const],
     )
-    const isFormerDefault = (key: string): boolean =>
-      Object.hasOwn(FORMER_DEFAULTS, key) && FORMER_DEFAULTS[key] === values[key]
     return {
-      settings: Object.fromEntries(settings.filter(([key]) => !isFormerDefault(key))),
-      formerDefaults: Object.fromEntries(settings.filter(([key]) => isFormerDefault(key))),
+      settings: Object.fromEntries(settings.filter(([key]) => !isFormerDefault(key, values[key]))),
+      formerDefaults: Object.fromEntries(
+        settings.filter(([key]) => isFormerDefault(key, values[key])),
+      ),
       zones: Object.fromEntries(zones),
       mayDiffer: this.#mayDiffer,
     }

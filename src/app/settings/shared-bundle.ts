@@ -23,6 +23,8 @@ export interface SharedBundle {
   readonly unshared?: Readonly<Record<string, string>>
   /** For a new host. Members do not compare schedules, because one member's backups suffice. */
   readonly schedule?: BackupSchedule | undefined
+  /** True if a release before 0.12.0 packed the bundle. See `former-defaults.ts`. */
+  readonly omitsFormerDefaults?: boolean
 }
 
 /** The values of `backup.time` and `backup.keep`. */
@@ -46,7 +48,7 @@ export interface BundledZone {
 
 /** Returns a bundle as compressed text. Throws `too_large`. */
 export async function packBundle(bundle: SharedBundle): Promise<string> {
-  const json = JSON.stringify({ version: VERSION, ...bundle })
+  const json = JSON.stringify({ version: VERSION, omitsFormerDefaults: false, ...bundle })
   const packed = (await promisify(gzip)(json)).toString('base64')
   if (packed.length > PACKED_LENGTH_MAX) throw bundleTooLarge()
   return packed
@@ -84,6 +86,7 @@ export function unpackBundle(packed: string): SharedBundle {
     omitted: asStrings(json.omitted),
     unshared: withCurrentKeys(asTexts(json.unshared)),
     schedule: parseSchedule(json.schedule),
+    omitsFormerDefaults: json.omitsFormerDefaults !== false,
   }
 }
 

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } fr
 import { chmodSync, lstatSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { ZoneFiles } from '../../../../src/adapters/dns/zone-files.ts'
 import { installSharedSettings } from '../../../../src/app/cli/cluster/install-shared-settings.ts'
@@ -17,6 +18,7 @@ import {
   packBundle,
   type SharedBundle,
 } from '../../../../src/app/settings/shared-bundle.ts'
+import { redactBundle } from '../../../../src/app/settings/redacted-bundle.ts'
 import { ZoneTable } from '../../../../src/core/dns/compile/zone-table.ts'
 import { createTable } from '../../../../src/core/dns/table/memory.ts'
 
@@ -305,4 +307,19 @@ test('a backup includes what may differ, and the files of a broken zone within t
     values,
     omitted: ['a.test.', 'b.test.'],
   })
+})
+
+test('a bundle of 0.11.0 leaves the values alone that were its defaults', async () => {
+  const text =
+    'forward_order = "fastest"\nforward_single_labels = true\nforward_private_reverse = true'
+  const host = new Host({ 'cairn.toml': `${text}\nttl = "9s"\n` })
+  const old = gzipSync(JSON.stringify({ version: 1, ...EMPTY })).toString('base64')
+  // A download packs the bundle of a stored backup again.
+  for (const packed of [old, await redactBundle(old)]) {
+    installSharedSettings(packed, host.local)
+    expect(host.read('cairn.toml')).toContain(text)
+    expect(host.read('cairn.toml')).not.toContain('9s')
+  }
+  await host.copyFrom(new Host())
+  expect(host.read('cairn.toml')).not.toContain('forward_')
 })

@@ -2,13 +2,12 @@
 import { builtInPermissions } from '../../core/auth/roles.ts'
 import {
   NamespaceIndex,
+  VIEWS_SETTING,
   type NamedNamespace,
   type NamespaceKey,
 } from '../../core/registry/namespace-keys.ts'
 import { dnsViewsOf } from './dns-views.ts'
 import type { Settings } from './settings.ts'
-
-const VIEWS_SETTING = 'dns.namespace_networks'
 
 export interface KeyDefect {
   readonly setting: string

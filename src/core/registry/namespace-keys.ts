@@ -8,6 +8,8 @@
  * which, so it reports the key and goes on.
  */
 
+export const VIEWS_SETTING = 'dns.namespace_networks'
+
 export interface NamespaceKey {
   readonly setting: string
   readonly text: string

@@ -14,6 +14,7 @@ import {
 import {
   findLostKey,
   namesOf,
+  VIEWS_SETTING,
   type NamedNamespace,
   type NamespaceKey,
 } from '../../core/registry/namespace-keys.ts'
@@ -105,7 +106,11 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
       check?.(existing)
       if (existing === undefined || existing.id === PUBLIC_INFO.id) return NOT_FOUND
       this.#checkKeys(existing, { ...existing, ...update })
-      return { changes: [toEntry({ ...existing, ...update })], outcome: 'updated' }
+      const entry = toEntry({ ...existing, ...update })
+      // A job that repeats a forced import must not fill the audit log.
+      const isRepeated =
+        update.importDigest !== undefined && entry.value === toEntry(existing).value
+      return { changes: isRepeated ? [] : [entry], outcome: 'updated' }
     })
   }
 
@@ -159,7 +164,8 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
         return { ...NOT_FOUND, absentKey: NAMESPACE_PREFIX + id }
       this.aliases.checkRemoval(existing)
       // The services outlive the record, but its name does not, so a view would stop hiding them.
-      if (this.aliases.hasServices(id)) this.#checkKeys(existing, { id, name: id })
+      const views = this.settingKeys.filter(({ setting }) => setting === VIEWS_SETTING)
+      if (this.aliases.hasServices(id)) this.#checkKeys(existing, { id, name: id }, views)
       const removal = { key: NAMESPACE_PREFIX + id, value: undefined }
       return { changes: [removal, ...this.#deps.entriesForRemoval(grant, id)], outcome: 'removed' }
     })
@@ -180,13 +186,13 @@ export class Namespaces implements EntryConsumer<NamespaceEntry> {
   }
 
   /** Throws if a setting would stop applying to a namespace whose name or alias changes. */
-  #checkKeys(before: NamedNamespace, after: NamedNamespace): void {
+  #checkKeys(
+    before: NamedNamespace,
+    after: NamedNamespace,
+    keys: readonly NamespaceKey[] = this.settingKeys,
+  ): void {
     const configured = this.aliases.configured.namespaces
-    const key = findLostKey(
-      this.settingKeys,
-      namesOf(before, configured),
-      namesOf(after, configured),
-    )
+    const key = findLostKey(keys, namesOf(before, configured), namesOf(after, configured))
     if (key === undefined) return
     const problem = `${key.setting} refers to this namespace as "${key.text}"`
     const advice = `put its ID ${before.id} into that setting first`

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dataOf, dig, HAS_DIG } from '../../support/dig.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import type { CairnRunResult } from '../../support/server.ts'
 
@@ -103,3 +104,20 @@ test.skipIf(!HAS_DIG)(
     expect(whoSees()).toEqual([OFFICE])
   },
 )
+
+async function deleteNamespace(id: string): Promise<string> {
+  const url = `${server.url}/nacos/v1/console/namespaces?namespaceId=${id}`
+  return (await sendRequest(url, { method: 'DELETE' })).text()
+}
+
+test('of all settings, only a view prevents the deletion of a namespace with services', async () => {
+  await succeed('namespace', 'add', 'timed', '--name', 'Live site')
+  await succeed('namespace', 'add', 'hidden', '--name', 'secret')
+  await reload('secret = "::1"')
+  for (const id of ['timed', 'hidden'])
+    await succeed('instance', 'add', 'db', '10.9.0.2:5432', '--check', 'none', '-n', id)
+  expect(await deleteNamespace('timed')).toBe('true')
+  expect(await deleteNamespace('hidden')).toContain(
+    'dns.namespace_networks refers to this namespace',
+  )
+})

@@ -126,7 +126,10 @@ function holdBackAdministrators(evidence: Evidence): HeldBackAccess {
   return { changes: [administratorsEntry({ ...saved, names })], subjects }
 }
 
-/** A user of single sign-on is deleted by a sign-in that leaves no role. */
+/**
+ * A user of single sign-on is deleted by a sign-in that leaves no role. The subject of that record
+ * is the name alone, whereas other sign-ins list the roles after it.
+ */
 function isDeleted(name: AccountName, evidence: Evidence): boolean {
   const { revocations } = evidence
   const isRecorded =

@@ -9,7 +9,7 @@ import {
   readAdministrators,
   ROLE_PREFIX,
 } from './storage-format.ts'
-import { ANONYMOUS_ACCOUNT } from './roles.ts'
+import { ANONYMOUS_ACCOUNT, METRICS_ROLE } from './roles.ts'
 import type { Account } from './state.ts'
 import { planKeptLogins } from './restored-logins.ts'
 
@@ -35,13 +35,18 @@ const NEW_HOST_WARNING =
   'Java, Python and Go clients that `cairn auth status` lists as denied, because they log in ' +
   'again only after access.token_ttl.'
 
-/** Returns the extra writes of a restore, for current logins and for anonymous access. */
+/**
+ * Returns the extra writes of a restore, for current logins and for anonymous access.
+ * `restoresMetrics` lets the backup decide whether `anonymous` may read the metrics. A new host
+ * lacks that role by default, which does not mean that somebody has taken it away.
+ */
 export function planRestoredAccess(
   current: AccessRecords,
   backup: AccessRecords,
   assumeClosed: boolean,
+  restoresMetrics: boolean = false,
 ): RestoredAccess {
-  const plan = planAnonymousAccess(current, backup, assumeClosed)
+  const plan = planAnonymousAccess(current, backup, assumeClosed, restoresMetrics)
   const logins = planKeptLogins(current, backup)
   if (logins !== undefined) return { ...plan, changes: [...logins, ...plan.changes] }
   if (requiresAuth(backup) !== true) return plan
@@ -58,13 +63,14 @@ function planAnonymousAccess(
   current: AccessRecords,
   backup: AccessRecords,
   assumeClosed: boolean,
+  restoresMetrics: boolean,
 ): RestoredAccess {
   const isClosed = requiresAuth(current)
   const isBackupClosed = requiresAuth(backup) ?? false
   if (!(isClosed ?? assumeClosed)) return { changes: [], requiresAuth: isBackupClosed }
   if (!isBackupClosed) return keepAuthentication(current, backup)
   if (isClosed === undefined) return { changes: [], requiresAuth: true }
-  return limitAnonymous(current, backup)
+  return limitAnonymous(current, backup, restoresMetrics)
 }
 
 /**
@@ -105,13 +111,18 @@ function keepAuthentication(current: AccessRecords, backup: AccessRecords): Rest
  * Keeps a restore from giving the `anonymous` account more access than it has now. Drops the roles
  * that the account has only in the backup, and keeps the current definitions of its other roles.
  */
-function limitAnonymous(current: AccessRecords, backup: AccessRecords): RestoredAccess {
-  const allowed = anonymousOf(current).roles
+function limitAnonymous(
+  current: AccessRecords,
+  backup: AccessRecords,
+  restoresMetrics: boolean,
+): RestoredAccess {
+  const allowed = new Set(anonymousOf(current).roles)
+  if (restoresMetrics) allowed.add(METRICS_ROLE)
   const restored = anonymousOf(backup)
-  const limited = { ...restored, roles: restored.roles.filter((role) => allowed.includes(role)) }
+  const limited = { ...restored, roles: restored.roles.filter((role) => allowed.has(role)) }
   const roles = currentRolesOf(limited, current, backup)
   const affected = [
-    ...restored.roles.filter((role) => !allowed.includes(role)),
+    ...restored.roles.filter((role) => !allowed.has(role)),
     ...roles.map(({ key }) => key.slice(ROLE_PREFIX.length)),
   ]
   if (affected.length === 0) return { changes: [], requiresAuth: true }

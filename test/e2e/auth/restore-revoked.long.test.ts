@@ -128,6 +128,36 @@ test('users that an earlier restore has removed return, but not with an ended pa
   expect(await site.canLogIn('ops', 'first-of-ops')).toBe(false)
 })
 
+test('a zone key that an earlier restore has removed returns, although its limits were changed', async () => {
+  await using site = await Site.start()
+  await site.run('zone add lan', 'backup a.backup', 'zone key add lan dhcp', 'backup b.backup')
+  await site.run('zone key set dhcp --transfer')
+  await site.restore('a.backup')
+  expect(await site.restore('b.backup')).not.toContain('holds back')
+  expect(await site.run('zone key list')).toContain('dhcp')
+})
+
+test('anonymous gets the role metrics back only on a new host, or with --with-credentials', async () => {
+  await using old = await Site.start()
+  await using site = await Site.start()
+  const path = join(makeDirectory(), 'old.backup')
+  const scrape = async (): Promise<number> =>
+    (await sendRequest(`${site.server.url}/metrics`)).status
+  for (const each of [old, site]) {
+    await each.send(addUser('ops'))
+    await each.run('role grant ops admin', 'auth enable --yes')
+  }
+  await old.run('role grant anonymous metrics', `backup ${path}`)
+  expect(await scrape()).not.toBe(200)
+  await site.restore(path)
+  expect(await scrape()).toBe(200)
+  await site.run('role revoke anonymous metrics')
+  await site.restore(path)
+  expect(await scrape()).not.toBe(200)
+  await site.restore(`${path} --with-credentials`)
+  expect(await scrape()).toBe(200)
+})
+
 test('another server takes everything, whatever has happened to its own users', async () => {
   await using old = await Site.start()
   await using site = await Site.start()

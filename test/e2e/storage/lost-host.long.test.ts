@@ -160,3 +160,26 @@ test('a server without a settings file gets its zone files back', async () => {
     expect(readFileSync(join(target, 'zones/more/hosts'), 'utf8')).toContain('printer')
   }
 })
+
+test('a host that has lost its whole data directory keeps its newer settings and zone files', async () => {
+  const host = new Host()
+  await using server = await startSite(host)
+  await server.stop()
+  const path = join(makeDirectory(), 'backup')
+  await host.run(`backup ${path}`)
+  const newer = {
+    'etc/conf.d/views.toml': '[dns.namespace_networks]\npublic = "10.1.0.0/16"\n',
+    'etc/zones/office.example.zone': `${ZONE}; newer\n`,
+    'etc/zones/more/hosts': 'printer A 10.0.0.41\n',
+  }
+  for (const [name, text] of Object.entries(newer)) write(join(host.folder, name), text)
+  const readAll = (): readonly string[] =>
+    Object.keys(newer).map((name) => readFileSync(join(host.folder, name), 'utf8'))
+  rmSync(join(host.folder, 'data'), { recursive: true })
+  expect(await host.run(`restore ${path}`)).toMatch(
+    /keeps its own.*\n {2}dns\.namespace_networks\n.*hosts\n.*example\.zone\n.*--with-settings/,
+  )
+  expect(readAll()).toEqual(Object.values(newer))
+  await host.run(`restore ${path} --with-settings`)
+  expect(readAll()).toEqual([expect.not.stringContaining('10.1'), ZONE, 'printer A 10.0.0.40\n'])
+})

@@ -5,7 +5,7 @@ import {
   planHeldBackAccess,
 } from '../../../core/auth/held-back-access.ts'
 import { planHeldBackZoneKeys } from './held-back-zone-keys.ts'
-import { findLaterRevocations } from '../../../core/auth/restore-audit.ts'
+import { findLaterRevocations, hasSameOrigin } from '../../../core/auth/restore-audit.ts'
 import { planRestoredAccess } from '../../../core/auth/restore-guard.ts'
 import { listRevivedAccess } from '../../../core/auth/revived-access.ts'
 import { ADMINISTRATORS_KEY, readAdministrators } from '../../../core/auth/storage-format.ts'
@@ -36,7 +36,8 @@ export function planAccess(
   const mode = readAccessMode(dataDir)
   // A directory used by a version with logins counts as closed unless it is known to be open.
   const assumeClosed = mode === undefined ? hasOperatorKey(dataDir) : mode === 'closed'
-  const plan = planRestoredAccess(current.access, backup.access, assumeClosed)
+  const restoresMetrics = withCredentials || !hasSameOrigin(current, backup)
+  const plan = planRestoredAccess(current.access, backup.access, assumeClosed, restoresMetrics)
   const planned = withChanges(backup.access, plan.changes)
   const revocations = findLaterRevocations(current, backup)
   const [access, zoneKeys] = withCredentials

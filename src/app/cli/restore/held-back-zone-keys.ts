@@ -24,6 +24,8 @@ export function planHeldBackZoneKeys(
       return tryParse(() => readZoneKey({ key, value: entries.get(key) }))?.[1]
     })
     if (saved === undefined) return NOTHING_HELD_BACK
+    // An earlier restore may have removed the key, and a change of its limits has not ended it.
+    if (now === undefined && !revocations.has('zone_key_removed', name)) return NOTHING_HELD_BACK
     // The record of a change does not have the new limits, so only the present key can tell them.
     const limited = now?.secret === saved.secret ? withinLimits(saved, now) : undefined
     if (isSameEntry(limited, saved)) return NOTHING_HELD_BACK

@@ -23,6 +23,7 @@ import { replacedBackupPath, restoreBackup, type RestoreArgs } from './restore-b
 import { dependentsOf } from '../../settings/redacted-bundle.ts'
 import { exportSharedSettings, findSettingsFile } from '../backup/host-files.ts'
 import { needsSettings } from './new-host.ts'
+import { keepOwnSettings } from './own-settings.ts'
 import { findZonesDir } from '../zones-dir.ts'
 import { installZones, prepareInstall } from '../cluster/install-shared-settings.ts'
 import { listUncopied } from '../cluster/join-advice.ts'
@@ -48,7 +49,7 @@ export async function runRestore(
   if (args.withSettings === true) return restoreWithSettings(args, print)
   if (args.withSettings === false || !(await needsSettings(args))) await restoreBackup(args, print)
   else if (findSettingsFile(args) === undefined) await restoreWithZones(args, print)
-  else await restoreWithSettings(args, print)
+  else await restoreWithSettings(args, print, true)
 }
 
 /** Restores a server that takes its settings from flags, which no command can change. */
@@ -57,12 +58,13 @@ async function restoreWithZones(
   print: (line: string) => void,
 ): Promise<void> {
   const saved = readSavedSettings(await readBackupFiles(args.target, args.identity), DEFAULT_FILE)
-  const bundle = keepOwnZones(saved.bundle, args)
+  const { bundle, notes } = keepOwnSettings(saved.bundle, args)
   await restoreBackup({ ...args, replacedFiles: [] }, print)
   const isKept = (zone: string): boolean => bundle.omitted.includes(zone)
   const keys = Object.keys({ ...bundle.values, ...bundle.contents })
   const lines = [
     ...installZones(bundle, findZonesDir(args), isKept),
+    ...notes,
     ...saved.warnings.map((warning) => `warning: ${warning}`),
   ]
   if (keys.length > 0) {
@@ -75,10 +77,12 @@ async function restoreWithZones(
 /**
  * Implements `cairn restore FILE --with-settings`. If the backup has unknown keys, restores
  * everything else and then throws, so that a script notices that the restore is incomplete.
+ * `keepsOwn` is for a new host without the flag, where only what the host lacks is restored.
  */
 export async function restoreWithSettings(
   args: LocalSettings & RestoreArgs,
   print: (line: string) => void,
+  keepsOwn: boolean = false,
 ): Promise<void> {
   const { settings, target, identity } = args
   const file = findSettingsFile(args)
@@ -90,7 +94,10 @@ export async function restoreWithSettings(
   const saved = readSavedSettings(await readBackupFiles(target, identity), file)
   const server = { ...settings.server, dataDir: resolve(settings.server.dataDir) }
   const local = { ...args, settings: { ...settings, server } }
-  const install = prepareInstall(keepOwnZones(keepRecipients(saved.bundle, local), local), local)
+  const { bundle, notes } = keepsOwn
+    ? keepOwnSettings(saved.bundle, local)
+    : { bundle: keepOwnZones(saved.bundle, local), notes: [] }
+  const install = prepareInstall(keepRecipients(bundle, local), local)
   const replaced = exportSharedSettings(local)
   // The data comes first, because that step refuses to work beside a running standalone server.
   const dataPath = await restoreBackup({ ...args, lostFiles: [], replacedFiles: replaced }, print)
@@ -99,7 +106,7 @@ export async function restoreWithSettings(
     if (dataPath === undefined) await writeBackup(frameBackup([], replaced), path, settings.backup)
     print(`the previous shared settings are backed up in ${path}`)
   }
-  for (const line of describeRestore(install(), saved, local)) print(line)
+  for (const line of describeRestore(install(), notes, saved, local)) print(line)
   if (saved.unknownKeys.length === 0) return
   const keys = sanitizeForTerminal(saved.unknownKeys.join(', '))
   throw invalid(
@@ -279,13 +286,17 @@ function keepOwnZones(bundle: SharedBundle, local: LocalSettings): SharedBundle 
 /** Returns the lines that say what was done and what remains. */
 function describeRestore(
   changes: readonly string[],
+  keptNotes: readonly string[],
   { bundle, warnings }: SavedSettings,
   local: LocalSettings,
 ): readonly string[] {
   const uncopied = listUncopied(bundle, local.rows)
+  const isMatch = changes.length === 0 && keptNotes.length === 0
   return [
-    changes.length === 0 ? 'The shared settings and zones already match.' : 'Restored:',
+    ...(isMatch ? ['The shared settings and zones already match.'] : []),
+    ...(changes.length > 0 ? ['Restored:'] : []),
     ...changes.map((change) => `  ${change}`),
+    ...keptNotes,
     ...warnings.map((warning) => `warning: ${warning}`),
     ...(uncopied.length > 0 ? ['Not restored. Set those that this host needs:', ...uncopied] : []),
     ...nextSteps(bundle, local),

@@ -143,6 +143,30 @@ export function isEditedConfig(config: Config | undefined, hasHistory: boolean):
   return !(config.formal.isImported ?? config.copiedFrom !== undefined)
 }
 
+/**
+ * Returns `current` with the mark of an import if `published` has the same formal release and
+ * attributes, so that the mark needs no new version. Returns undefined if they differ.
+ */
+export function markIfUnchanged(
+  current: Config | undefined,
+  published: Config,
+): Config | undefined {
+  if (current?.formal === undefined || published.formal?.isImported !== true) return undefined
+  const [before, after] = [current, published].map((config) => {
+    const { md5, type, encryptedDataKey }: Partial<Release> = config.formal ?? {}
+    const details = replacedDetails(config, { kind: 'formal' })
+    return JSON.stringify([
+      md5,
+      type,
+      encryptedDataKey,
+      { ...details, labels: config.labels.toSorted() },
+    ])
+  })
+  if (before !== after) return undefined
+  if (current.formal.isImported === true) return current
+  return { ...current, formal: { ...current.formal, isImported: true } }
+}
+
 /** Returns a config with changed attributes, which no import may revert. */
 export function withEditedDetails(config: Config, details: Partial<ConfigDetails>): Config {
   const after = { ...config, ...details }

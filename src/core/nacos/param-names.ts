@@ -197,6 +197,7 @@ type RecordParam =
   | 'to'
   | 'ttl'
   | 'reverse'
+  | 'revocations'
   | 'short'
   | 'note'
   | 'zone'
@@ -296,6 +297,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   to: 4 * 255,
   ttl: SHORT,
   reverse: SHORT,
+  revocations: SHORT,
   short: SHORT,
   note: 200,
   zone: 4 * 255,

@@ -17,7 +17,7 @@ import { summarizeAction, type AdminAction, type Action } from './actions.ts'
 import { SummarizedEvents } from './summarized-events.ts'
 
 export interface AuditDeps {
-  readonly durable: Pick<StoreClient, 'write'>
+  readonly durable: Pick<StoreClient, 'write' | 'list' | 'decodeEntries'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
   readonly telemetry: Pick<Telemetry, 'event'>
 }
@@ -71,6 +71,13 @@ export class Audit implements EntryConsumer<AuditRecord | undefined>, Disposable
     const oldest = this.#lastNumber - AUDIT_RECORDS_MAX
     const records = [...this.#records.values()].filter(({ number }) => number > oldest)
     return records.toSorted((a, b) => b.number - a.number)
+  }
+
+  /** Reads the stored revocations, which outlast the audit log, newest first. */
+  async listRevocations(_grant: Grant<AdminAction>): Promise<readonly AuditRecord[]> {
+    const { durable } = this.#deps
+    const records = durable.decodeEntries(await durable.list(REVOCATION_PREFIX), readAuditRecord)
+    return records.filter((record) => record !== undefined).toSorted((a, b) => b.number - a.number)
   }
 
   /** Writes a change and its audit record atomically, then logs the outcome. */

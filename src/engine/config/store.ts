@@ -1,5 +1,6 @@
 import {
   isEditedConfig,
+  markIfUnchanged,
   promotedPublication,
   publishRelease,
   removeRelease,
@@ -414,6 +415,13 @@ export class ConfigStore {
       const next = this.#newVersion(author, existing, last)
       const step = publishRelease(existing, ref, publication, sums, next)
       if (step === 'stale') return { changes: [], outcome: 'stale' }
+      if (publication.importMode !== undefined && formalMd5 !== undefined) {
+        const marked = markIfUnchanged(existing, step.config)
+        if (marked !== undefined)
+          return marked === existing
+            ? UNCHANGED
+            : { ...UNCHANGED, changes: [headEntry(ref, marked)] }
+      }
       version = next.number
       const { content, promotes } = publication
       if (promotes === undefined) {

@@ -1,6 +1,7 @@
 import type { AuditRecordJson, AccessRecordJson } from '../../../api/administration.ts'
 import type { AuditRecord } from '../../../core/auth/audit-records.ts'
-import { optionalParam } from '../../../core/nacos/params.ts'
+import { REVOCATIONS_MAX } from '../../../core/auth/revocations.ts'
+import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
 import type { DatedAccessRecord } from '../../../engine/auth/access-log.ts'
 import { apiEndpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
@@ -85,16 +86,23 @@ export function accessEndpoints({
     access: admin,
     handle: (_, grant) => mapMaybePromise(sessions.revokeAll(grant), () => EMPTY_JSON_REPLY),
   })
-  const changes = apiEndpoint({
+  return [state, close, open, renewKeys, changesEndpoint(audit)]
+}
+
+function changesEndpoint(audit: HttpDeps['audit']): AnyEndpoint {
+  return apiEndpoint({
     route: 'GET /access/changes',
-    parse: ({ params }) => parseListLimit(params),
+    parse({ params }) {
+      const isRevocations = booleanParam(params, 'revocations', false)
+      const max = isRevocations ? REVOCATIONS_MAX : undefined
+      return { isRevocations, limit: parseListLimit(params, max, max) }
+    },
     access: admin,
-    handle: (limit, grant) =>
-      jsonReply({
-        changes: audit.list(grant).slice(0, limit).map(changeToJson),
-      }),
+    handle: ({ isRevocations, limit }, grant) =>
+      mapMaybePromise(isRevocations ? audit.listRevocations(grant) : audit.list(grant), (records) =>
+        jsonReply({ changes: records.slice(0, limit).map(changeToJson) }),
+      ),
   })
-  return [state, close, open, renewKeys, changes]
 }
 
 function changeToJson({ at, account, address, what, subject }: AuditRecord): AuditRecordJson {

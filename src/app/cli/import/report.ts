@@ -49,6 +49,7 @@ export class ImportReport {
   readonly #counts = new Map<ImportKind, Record<ImportOutcome, number>>()
   readonly #rejected: RejectedItem[] = []
   readonly #edited: string[] = []
+  readonly #created: string[] = []
   readonly #skipped: SkippedService[] = []
   readonly #totals = new Map<ImportKind, Record<keyof Totals | 'missing', number>>()
   readonly #shortfalls: Shortfall[] = []
@@ -59,6 +60,12 @@ export class ImportReport {
     const counts = this.#counts.get(kind) ?? { created: 0, changed: 0, same: 0, refused: 0 }
     counts[outcome]++
     this.#counts.set(kind, counts)
+  }
+
+  /** Counts a new item, and remembers its name unless Cairn would have noticed its deletion. */
+  addCreated(kind: ImportKind, name: string): void {
+    this.add(kind, 'created')
+    if (kind !== 'configs') this.#created.push(`${kind.slice(0, -1)} ${name}`)
   }
 
   reject(kind: ImportKind, name: string, why: string): void {
@@ -138,6 +145,15 @@ export class ImportReport {
     return this.#rejected.length > 0 || this.#shortfalls.length > 0
   }
 
+  /**
+   * The new items of a repeated import, any of which somebody may have deleted in Cairn. An import
+   * counts as repeated if Cairn already had one of its items.
+   */
+  get #added(): readonly string[] {
+    const hasFoundItems = this.#counts.values().some(({ same, changed }) => same + changed > 0)
+    return hasFoundItems || this.#edited.length > 0 ? this.#created.toSorted() : []
+  }
+
   /** Formats the report. Totals are omitted if the import was interrupted. */
   format(isJson: boolean, wasInterrupted: boolean = false): string {
     const totals = KINDS.flatMap((kind) => {
@@ -153,16 +169,21 @@ export class ImportReport {
     const skipped = this.#skipped.toSorted((a, b) => (a.service < b.service ? -1 : 1))
     const edited = this.#edited.toSorted()
     if (isJson) {
-      const all = { imported: rows, refused: this.#rejected, edited, left: skipped }
+      const all = {
+        imported: rows,
+        refused: this.#rejected,
+        edited,
+        added: this.#added,
+        left: skipped,
+      }
       return formatJson({ ...all, totals, missing: this.#shortfalls, warnings, complete })
     }
     const reasons = this.#rejected.map(({ what, why }) => ({ rejected: what, reason: why }))
     const sections = [
       rows.length === 0 && complete ? 'nothing to import\n' : formatTable('', rows),
       formatTable('', reasons),
-      edited.length > 0
-        ? `${[EDITED_HEADING, ...edited.map(sanitizeForTerminal)].join('\n  ')}\n`
-        : '',
+      formatList(EDITED_HEADING, edited),
+      formatList(ADDED_HEADING, this.#added),
       formatTable(`${SKIPPED_HEADING}\n`, skipped),
       this.#counts.has('configs') ? `${GRAY_NOTE}\n` : '',
       this.#counts.has('instances') ? `${ORDER_NOTE}\n` : '',
@@ -175,6 +196,10 @@ export class ImportReport {
   }
 }
 
+function formatList(heading: string, items: readonly string[]): string {
+  return items.length === 0 ? '' : `${[heading, ...items.map(sanitizeForTerminal)].join('\n  ')}\n`
+}
+
 function formatTable(heading: string, rows: readonly OutputRow[]): string {
   return rows.length === 0 ? '' : heading + formatRows(rows, 'table', HEADINGS)
 }
@@ -185,6 +210,9 @@ const INCOMPLETE = 'The import is incomplete. Fix any rejected items and run the
 
 const EDITED_HEADING =
   'Skipped, because they were changed in Cairn. To overwrite them, add --force:'
+
+const ADDED_HEADING =
+  'Added. If you had deleted one of these in Cairn, delete it again, and also in Nacos:'
 
 const GRAY_NOTE =
   'Beta and tagged releases of configs are not imported.\n' +

@@ -137,9 +137,11 @@ class Importer {
   readonly #progress: Progress
   /** The parameters with which the server tells the import's writes from edits. */
   readonly #marks: Form
+  readonly #isForced: boolean
 
   constructor(server: NacosHttpSession, progress: Progress, isForced: boolean) {
     this.#marks = { cairnImport: 'true', force: String(isForced) }
+    this.#isForced = isForced
     this.#server = server
     this.#target = new NacosV1(server)
     this.#progress = progress
@@ -249,8 +251,10 @@ class Importer {
       const hasId = ({ namespace }: Form): boolean => namespace === id
       const current = existing.find(hasId)
       // If only the ID is known, leave an existing namespace unchanged.
-      const desired = sourceNamespaces.find(hasId) ?? current ?? namespaceForm({ namespace: id })
-      const put = (): Promise<boolean> => this.#put('namespaces', id, desired, current)
+      const listed = sourceNamespaces.find(hasId)
+      const desired = listed ?? current ?? namespaceForm({ namespace: id })
+      const put = (): Promise<boolean> =>
+        this.#put('namespaces', id, desired, current, listed !== undefined)
       if (await this.report.attempt('namespaces', id, put)) imported++
     }
     // The public namespace always exists.
@@ -326,7 +330,8 @@ class Importer {
           // Cairn does not return the password of a check, so it cannot be compared.
           const hasPassword = isSame && !isSubset(cluster, current)
           if (hasPassword && !(await this.#send('clusters', label, 'PUT', cluster))) return
-          await this.#put('clusters', label, cluster, isSame ? cluster : current)
+          const needsMark = hasChecks(cluster) && !hasPassword
+          await this.#put('clusters', label, cluster, isSame ? cluster : current, needsMark)
         })
       }
       const unchecked = new Set(clusters.filter((c) => !isChecked(c)).map((c) => c['clusterName']))
@@ -369,14 +374,22 @@ class Importer {
     }
   }
 
-  /** Creates or updates an item. Returns false if the item stays as somebody has edited it. */
+  /**
+   * Creates or updates an item. Returns false if the item stays as somebody has edited it.
+   *
+   * With `--force`, an item that is already equal is sent too, so that the server marks it as
+   * imported, and later imports may change it. `needsMark` is false if the source says nothing
+   * about the item, or if it has been sent already.
+   */
   async #put(
     kind: DataKind,
     name: string,
     desired: Form,
     existing: Form | undefined,
+    needsMark: boolean = true,
   ): Promise<boolean> {
-    if (existing !== undefined && isSubset(desired, existing)) {
+    const isSame = existing !== undefined && isSubset(desired, existing)
+    if (isSame && !(this.#isForced && needsMark)) {
       this.report.add(kind, 'same')
       return true
     }
@@ -386,7 +399,8 @@ class Importer {
       form.metadata = sortedJson({ ...metadataOf(existing), ...metadataOf(desired) })
     if (!(await this.#send(kind, name, existing === undefined ? create : update, form)))
       return false
-    this.report.add(kind, existing === undefined ? 'created' : 'changed')
+    if (existing === undefined) this.report.addCreated(kind, name)
+    else this.report.add(kind, isSame ? 'same' : 'changed')
     return true
   }
 

@@ -61,10 +61,13 @@ export async function copyUsers(
     }
     lists.set(kind, listed)
   }
-  const copier = new AccountCopier(to, report, {
+  const existing = {
     users: await to.call('GET /users'),
     permissions: await listAll(to, 'permissions'),
-    removals: isForced ? new Set() : await readRemovals(to),
+  }
+  const copier = new AccountCopier(to, report, {
+    ...existing,
+    removals: isForced ? new Set() : await readRemovals(to, existing),
     sourceUsers: new Set(lists.get('users')?.map(({ username }) => asString(username))),
     sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
   })
@@ -86,18 +89,20 @@ export async function copyUsers(
 }
 
 /**
- * Returns the changes in the audit log, as in `role_taken shop buyers`. Omits the deletion of a
- * user or role that has been created again, so that it can get new roles or permissions.
+ * Returns the recorded changes, as in `role_taken shop buyers`. Omits the deletion of a user or
+ * role that exists again, so that it can get new roles or permissions.
  */
-async function readRemovals(server: NacosHttpSession): Promise<ReadonlySet<string>> {
-  const { changes } = await server.call('GET /access/changes')
-  const removals = new Set<string>()
-  for (const { what, subject } of changes.toReversed()) {
-    const [name] = subject.split(' ')
-    if (what === 'account_created') removals.delete(`account_removed ${name}`)
-    else if (what === 'right_given') removals.delete(`role_removed ${name}`)
-    else removals.add(`${what} ${subject}`)
-  }
+async function readRemovals(
+  server: NacosHttpSession,
+  { users, permissions }: Pick<InitialState, 'users' | 'permissions'>,
+): Promise<ReadonlySet<string>> {
+  const revocations = await server.call('GET /access/changes', { revocations: 'true' })
+  // What a release before 0.12.0 has revoked is only in the audit log.
+  const log = await server.call('GET /access/changes')
+  const changes = [...revocations.changes, ...log.changes]
+  const removals = new Set(changes.map(({ what, subject }) => `${what} ${subject}`))
+  for (const { name } of users) removals.delete(`account_removed ${name}`)
+  for (const { role } of permissions) removals.delete(`role_removed ${asString(role)}`)
   return removals
 }
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { AUDIT_RECORDS_MAX } from '../../../../src/core/auth/audit-records.ts'
 import { FakeNacos } from './fake-nacos.ts'
 import { ImportTarget } from './import-target.ts'
 
@@ -60,4 +61,64 @@ test('a repeated import copies later changes of the source, but not over a healt
     result: 1,
     edited: ['instance dev/G@@db 10.1.0.1:5432 in c1'],
   })
+})
+
+test('a forced import adopts equal entries without a new version, so that later imports update them', async () => {
+  await using nacos = await ImportTarget.start()
+  await using target = await ImportTarget.start()
+  const flags = { url: nacos.url, username: '' }
+  const write = async ({ http }: ImportTarget, round: number): Promise<void> => {
+    for (const request of [
+      `PUT /nacos/v1/console/namespaces?namespace=dev&namespaceShowName=n${round}`,
+      `POST /nacos/v1/cs/configs?${CONFIG}&content=${round}&desc=d&config_tags=b,a`,
+      `PUT /nacos/v1/ns/service?${DB}&protectThreshold=0.${round}`,
+      `PUT /nacos/v1/ns/cluster?${DB}&clusterName=c1&${NO_CHECK}&metadata={"r":"${round}"}`,
+      `POST /nacos/v1/ns/instance?${INSTANCE}&weight=${round}`,
+    ])
+      expect((await http.request(request)).status).toBe(200)
+  }
+  // Entries without a mark, as an import of 0.11.0 leaves them.
+  for (const server of [nacos, target]) {
+    await server.http.text(
+      'POST /nacos/v1/console/namespaces?customNamespaceId=dev&namespaceName=d',
+    )
+    await server.http.text(`POST /nacos/v1/ns/service?${DB}`)
+    await write(server, 1)
+  }
+  const force = async (): Promise<string> => {
+    const imported = Array.from({ length: 5 }, () => ({ same: 1, changed: 0 }))
+    expect(await target.runJson({ ...flags, force: 'true' })).toMatchObject({ result: 0, imported })
+    return target.http.text('GET /cairn/v1/access/changes')
+  }
+  const auditLog = await force()
+  expect(await force()).toBe(auditLog)
+  const history = await target.http.json(`GET /nacos/v1/cs/history?search=accurate&${CONFIG}`)
+  expect(history).toMatchObject({ totalCount: 1 })
+  await write(nacos, 2)
+  const imported = Array.from({ length: 5 }, () => ({ changed: 1 }))
+  expect(await target.runJson(flags)).toMatchObject({ result: 0, edited: [], imported })
+})
+
+test('a repeated import names the instance that it adds again', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  const flags = { url: await nacos.listen() }
+  expect(await target.runJson(flags)).toMatchObject({ added: [] })
+  await target.http.text(`DELETE /nacos/v1/ns/instance?${INSTANCE}`)
+  const { output } = await target.run(flags)
+  expect(output).toContain('also in Nacos:\n  instance dev/G@@db 10.1.0.1:5432 in c1\n\n')
+})
+
+test('a deleted administrator stays deleted after the audit log has lost the record', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  const flags = { url: await nacos.listen(), users: 'true' }
+  nacos.contents.roles.push({ role: 'ROLE_ADMIN', username: 'shop' })
+  await target.run(flags)
+  expect((await target.http.request('DELETE /cairn/v1/users?username=shop')).status).toBe(200)
+  for (let i = 0; i < AUDIT_RECORDS_MAX; i++)
+    await target.http.text(`PUT /nacos/v1/console/namespaces?namespace=dev&namespaceShowName=n${i}`)
+  const edited = expect.arrayContaining(['user shop', 'role ROLE_ADMIN shop'])
+  expect(await target.runJson(flags)).toMatchObject({ result: 1, edited })
+  expect(await target.http.text('GET /cairn/v1/users')).not.toContain('shop')
 })

@@ -38,7 +38,7 @@ export class Scenes {
     await this.#expectShare('Canary at 10%', ({ ignoresWeights }) => (ignoresWeights ? 50 : 10))
     await site.operate('canary rollback SERVICE')
     await this.#expectUnused('Canary at 0%', SECOND)
-    await site.operate('service set SERVICE split=')
+    await site.operate('service set SERVICE split= --accept-all')
     await site.operate(`instance set SERVICE ${FIRST}:PORT --standby true`)
     await this.#expectUnused('First is a standby', FIRST)
     await site.operate(`instance set SERVICE ${FIRST}:PORT --standby false`)
@@ -68,13 +68,14 @@ export class Scenes {
     execFileSync('redis-cli', ['-h', FIRST, 'replicaof', 'no', 'one'])
     await sleep(ROLES_MS)
     await this.#expectUnused('Failover to the first', SECOND)
-    await site.operate('service set SERVICE route= check=')
+    await site.operate('service set SERVICE route= check= --accept-all')
     replica.stop('SIGKILL')
   }
 
   /** Go and Python ignore an empty list. Dubbo and proxies have their own rules for that. */
   async #playHostDrains(): Promise<void> {
-    for (const ip of [FIRST, SECOND]) await this.#site.operate(`host drain ${ip} --allow-empty`)
+    for (const ip of [FIRST, SECOND])
+      await this.#site.operate(`host drain ${ip} --allow-empty --accept-all`)
     await sleep(DELAY_MS)
     await this.#printScene('Both hosts are drained', async (caller) => {
       if (!caller.usesNacos || caller.name.startsWith('Dubbo')) return 'not checked'

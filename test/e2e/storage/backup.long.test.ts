@@ -38,7 +38,7 @@ test('backs up a running server or a data directory, and restores with no server
   const restored = await runCairn(['restore', 'all.backup', '--with-settings=false'], { folder })
   expect(restored).toEqual({
     code: 0,
-    stdout: expect.stringMatching(/^restored 3 entries from all.backup to \.\/data\n/),
+    stdout: expect.stringMatching(/^restored 4 entries from all.backup to \.\/data\n/),
     stderr: '',
   })
   await expectReplaced(folder)
@@ -64,8 +64,8 @@ async function expectReplaced(folder: string): Promise<void> {
   expect(restored).toEqual({
     code: 0,
     stdout:
-      `replacing 4 entries in ./data; they are backed up in data/${kept}\n` +
-      'restored 4 entries from one to ./data\n' +
+      `replacing 5 entries in ./data; they are backed up in data/${kept}\n` +
+      'restored 5 entries from one to ./data\n' +
       'the settings in one are not restored; see --with-settings\n',
     stderr: '',
   })
@@ -143,7 +143,7 @@ test('a backup can include the settings, which a restore only extracts to a new 
 
   writeFileSync(join(folder, 'etc/conf.d/port.toml'), '')
   const restored = await run('restore', 'all', '--with-settings=false')
-  expect(restored.stdout).toMatch(/^restored 3 entries.+\nthe settings in all are not restored/)
+  expect(restored.stdout).toMatch(/^restored 4 entries.+\nthe settings in all are not restored/)
   expect(await run('restore', 'all', '--settings-to=etc')).toMatchObject({
     stderr: expect.stringContaining('etc already exists'),
   })

@@ -10,6 +10,12 @@ unit=${1:-haproxy}
 list_workers() { grep -ls "^PPid:[[:space:]]*$master\$" /proc/[0-9]*/status | cut -d/ -f3; }
 list_new_workers() { list_workers | grep -vxF "${old_workers:-none}"; }
 
+# systemd shows a main PID of 0 for a misspelled unit too.
+load_state=$(systemctl show --property=LoadState --value "$unit") || exit 1
+if [ "$load_state" != loaded ]; then
+  echo "cairn: cannot reload the unit $unit, whose state is $load_state" >&2
+  exit 1
+fi
 master=$(systemctl show --property=MainPID --value "$unit") || exit 1
 # A stopped HAProxy reads the file at its next start.
 [ "$master" != 0 ] || exit 0

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Reloads nginx, and succeeds only when nginx runs the new configuration. Otherwise it prints
-# nginx's own error. Arguments, such as `-c FILE`, are passed to nginx. Needs Linux.
+# nginx's own error. Arguments, such as `-c FILE`, are passed to nginx. Needs Linux and flock.
 #
 # `nginx -s reload` only sends a signal, and `nginx -t` misses what only the running master process
 # meets, such as a busy port. The master shows its success by replacing its workers, and a failure
@@ -63,6 +63,14 @@ list_errors() {
 # -T tests the configuration, and prints it. nginx writes any error to standard error.
 configuration=$(nginx "$@" -qT) || fail 'nginx rejects its configuration, and keeps the old one'
 pid_file=$(find_pid_file "$@")
+[ -s "$pid_file" ] || fail "nginx is not running: $pid_file names no master process"
+
+# One reload at a time, or this one could take the workers of another for its own success. The lock
+# lasts until the script exits. Other users cannot open the file, and so cannot block reloads.
+umask 077
+exec 9>>"$pid_file.lock"
+flock 9 || fail "cannot lock $pid_file.lock"
+
 master=$(cat "$pid_file" 2>/dev/null)
 grep -qsz '^nginx: master process' "/proc/${master:-none}/cmdline" ||
   fail "nginx is not running: $pid_file names no master process"

@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { NGINX } from '../../support/balancers.ts'
 import { freePort } from '../../support/free-port.ts'
@@ -111,6 +112,18 @@ test.skipIf(!hasServer('nginx', '-v'))("the reload script has nginx's result", a
   configure('second')
   expect(reload()).toMatchObject({ status: 0, stderr: '' })
   expect(await get()).toBe('second')
+
+  // This process stands for another reload, and holds the lock until its input ends.
+  const holder = spawn('flock', ['nginx.pid.lock', 'sh', '-c', 'echo locked; cat'], { cwd: folder })
+  using _holder = { [Symbol.dispose]: () => holder.stdin.destroy() }
+  await once(holder.stdout, 'data')
+  configure('third')
+  const queued = once(spawn('sh', [RELOAD_SCRIPT, ...args], { cwd: folder, env }), 'exit')
+  await sleep(2_000)
+  expect(await get()).toBe('second')
+  holder.stdin.end()
+  expect(await queued).toEqual([0, null])
+  expect(await get()).toBe('third')
 })
 
 test('a large service is written whole, or not at all', async () => {

@@ -77,4 +77,6 @@ export interface CallersResetResponse {
 export interface ProxiesResponse {
   /** True if a name of the service had an SRV lookup in the last minute, or a member is silent. */
   readonly mayHaveProxies: boolean
+  /** The members that did not reply. */
+  readonly silentMembers: readonly string[]
 }

@@ -76,3 +76,6 @@ export function configuredAnswers({ ref, settings }: PolicySubject, policy: Answ
 export function configuredLocality(service: PolicySubject, policy: AnswerPolicy): LocalityMode {
   return readPolicy(service.settings.metadata, POLICY_KEYS.locality) ?? policy.locality ?? 'off'
 }
+
+/** The time within which HAProxy, nginx and `cairn service watch` follow a change in DNS. */
+export const PROXY_DELAY_MS = 5_000

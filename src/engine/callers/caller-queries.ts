@@ -79,10 +79,15 @@ export class CallerQueries {
   }
 
   /**
-   * Returns true if a name of the service has had a recent SRV lookup, or if a member did not tell.
+   * A service may have proxies if one of its names has had a recent SRV lookup, or if a member
+   * did not tell.
+   *
    * The service need not exist, because a proxy may still have the instances of a deleted one.
    */
-  async mayHaveProxies({ action }: Grant<ReadService>): Promise<boolean> {
+  async findProxies({ action }: Grant<ReadService>): Promise<{
+    readonly mayHaveProxies: boolean
+    readonly silentMembers: readonly string[]
+  }> {
     const { registry, nameUses, clock } = this.#deps
     const service = findService(registry.snapshot, action.service)
     const names = service === undefined ? [{ ref: action.service }] : listNames(service)
@@ -90,7 +95,8 @@ export class CallerQueries {
     const ids = names.map((name) => nameUses.idOf(name))
     const { rows, observation } = await nameUses.cluster.readSrvTimes(ids)
     const { lastAskedAt = -Infinity } = mergeRows([...rows.values()].flat())
-    return lastAskedAt >= from || observation.silent.length > 0
+    const silentMembers = observation.silent
+    return { mayHaveProxies: lastAskedAt >= from || silentMembers.length > 0, silentMembers }
   }
 
   /** Treats a name that the user may not read like a missing one. */

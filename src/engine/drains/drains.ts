@@ -1,5 +1,10 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
-import { DRAINING_TTL, longestTtl, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import {
+  DRAINING_TTL,
+  longestTtl,
+  PROXY_DELAY_MS,
+  type AnswerPolicy,
+} from '../../core/routing/answer-policy.ts'
 import { findLostKeys } from '../../core/definitions/traffic-shift.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -41,6 +46,8 @@ const TTL_MAX_MS = 3_600_000
  * Maximum number of services whose recent TTL reduction is remembered. The oldest entry is evicted.
  */
 const LOWERED_MAX = 10_000
+/** Maximum number of services whose last change is remembered. The oldest entry is evicted. */
+const CHANGED_MAX = 10_000
 
 /**
  * Removes (drains) instances from DNS answers on a predictable schedule. First the service's TTL is
@@ -58,6 +65,8 @@ export class Drains implements Disposable {
    * cached.
    */
   readonly #loweredTtls = new Map<string, { readonly since: Millis; readonly until: Millis }>()
+  /** For each service, when DNS caches have let go of all that `recordChange` saw it lose. */
+  readonly #clearTimes = new Map<string, number>()
 
   constructor(ports: EnginePorts, registry: Registry, policy: AnswerPolicy) {
     this.#ports = ports
@@ -116,9 +125,10 @@ export class Drains implements Disposable {
 
   /**
    * Returns the time until DNS caches have let go of the instances that a change, made just now,
-   * has taken out of a service's answers. Returns undefined if it has taken none out.
+   * has taken out of a service's answers. Returns undefined if it has taken none out. Remembers
+   * the time for `clearInMsOfLastChange`.
    */
-  clearInMsAfterChange(before: RegistryService): number | undefined {
+  recordChange(before: RegistryService): number | undefined {
     const after = findService(this.#registry.snapshot, before.ref) ?? emptyService(before.ref)
     const lostKeys = findLostKeys(before, after)
     if (lostKeys.size === 0) return undefined
@@ -127,7 +137,29 @@ export class Drains implements Disposable {
     let clearInMs = ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
     for (const key of lostKeys)
       clearInMs = Math.max(clearInMs, (after.instances.get(key)?.drain?.clearAt ?? 0) - wall)
+    this.#rememberClearTime(serviceId(before.ref), this.#ports.clock.now() + clearInMs)
     return Math.ceil(clearInMs)
+  }
+
+  /**
+   * Returns what is left of the time that `recordChange` returned on this member, so that a client
+   * can resume an interrupted wait. The result is 0 while only proxies may have the instances, and
+   * undefined after that.
+   */
+  clearInMsOfLastChange(ref: ServiceRef): number | undefined {
+    const leftMs = (this.#clearTimes.get(serviceId(ref)) ?? -Infinity) - this.#ports.clock.now()
+    return leftMs > -PROXY_DELAY_MS ? Math.max(0, Math.ceil(leftMs)) : undefined
+  }
+
+  #rememberClearTime(id: string, clearAt: number): void {
+    const latest = Math.max(clearAt, this.#clearTimes.get(id) ?? clearAt)
+    this.#clearTimes.delete(id)
+    const now = this.#ports.clock.now()
+    for (const [oldId, oldClearAt] of this.#clearTimes) {
+      if (now < oldClearAt + PROXY_DELAY_MS && this.#clearTimes.size < CHANGED_MAX) break
+      this.#clearTimes.delete(oldId)
+    }
+    this.#clearTimes.set(id, latest)
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {

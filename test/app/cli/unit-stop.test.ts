@@ -18,28 +18,37 @@ afterEach(() => {
 /**
  * Runs `cairn unit stop` and returns its output. The server gives the next of `replacements` to
  * each drain, and repeats the last. Each such response takes 4 s on the command's clock. Every
- * response also has `fields`.
+ * response also has `fields`. The last part of each request's path is added to `requests`.
  */
 async function stop(
   replacements: readonly string[],
   activeState = 'active',
   fields: object = {},
+  { instances = [':80'], requests = [] as string[] } = {},
 ): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-unit-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const file = join(folder, 'nginx.toml')
-  writeFileSync(file, '[service.web]\ninstances = [":80"]\n')
+  writeFileSync(file, `[service.web]\ninstances = ${JSON.stringify(instances)}\n`)
   writeFileSync(join(folder, 'systemctl'), `#!/bin/sh\necho ${activeState}\n`, { mode: 0o755 })
   vi.stubEnv('PATH', folder)
   let drains = 0
   vi.spyOn(performance, 'now').mockImplementation(() => drains * 4_000)
   await using server = createServer(({ url = '' }, response) => {
+    requests.push(url.replace(/\?.*/, '').replace(/.*\//, ''))
     const isDrain = url.endsWith('/instance/drain')
     const found = isDrain ? replacements[Math.min(drains++, replacements.length - 1)] : undefined
     const replacement = found === 'available' ? undefined : found
     response.setHeader('connection', 'close')
     response.end(
-      JSON.stringify({ replacement, checker: 'TCP', drain: 'draining', clearInMs: 0, ...fields }),
+      JSON.stringify({
+        replacement,
+        checker: 'TCP',
+        drain: 'draining',
+        clearInMs: 0,
+        mayHaveProxies: false,
+        ...fields,
+      }),
     )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -55,6 +64,23 @@ async function stop(
 test('in a rolling restart, a unit waits for the previous host and then drains', async () => {
   const replacements = ['expected', 'expected', 'available']
   expect(await stop(replacements)).toBe(`${WAITING}web 127.0.0.1:80 is drained\n`)
+})
+
+test('a unit outwaits a host that first waits for its proxies', async () => {
+  // The other host is still away after 12 s.
+  const replacements = ['expected', 'expected', 'expected', 'available']
+  expect(await stop(replacements)).toBe(`${WAITING}web 127.0.0.1:80 is drained\n`)
+})
+
+test('a unit drains all its instances before it asks for proxies', async () => {
+  const requests: string[] = []
+  await stop(['available'], 'active', { clearInMs: 100 }, { instances: [':80', ':81'], requests })
+  expect(requests.slice(0, 3)).toEqual(['drain', 'drain', 'proxies'])
+})
+
+test('a unit waits for proxies after an earlier drain has left the caches', async () => {
+  const output = await stop(['available'], 'active', { clearInMs: 0, mayHaveProxies: true })
+  expect(output).toContain('waiting 5 s for DNS caches and proxies')
 })
 
 test('the wait ends if the other instance does not return', async () => {

@@ -67,11 +67,11 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`three members ${NO_ETCD}:`, () => {
     // Only member `c` was asked for this name.
     expect(await text(callers)).toMatch(/"ip":"127\.0\.0\.1".*"silentMembers":\[\]/)
     const proxies = `${b?.url}/cairn/v1/service/proxies?serviceName=`
-    expect(await text(`${proxies}orders`)).toBe('{"mayHaveProxies":false}')
+    expect(await text(`${proxies}orders`)).toBe('{"mayHaveProxies":false,"silentMembers":[]}')
     await dns.query('orders.nacos', 'SRV')
-    expect(await text(`${proxies}orders`)).toBe('{"mayHaveProxies":true}')
+    expect(await text(`${proxies}orders`)).toBe('{"mayHaveProxies":true,"silentMembers":[]}')
     await a?.stop('SIGKILL')
-    expect(await text(`${proxies}unasked`)).toBe('{"mayHaveProxies":true}')
+    expect(await text(`${proxies}unasked`)).toBe('{"mayHaveProxies":true,"silentMembers":["a"]}')
     expect(await text(callers)).toContain('"silentMembers":["a"]')
     await eventually(async () => {
       const left = { names: ['only-b.example'], silent: ['a'] }

@@ -26,6 +26,7 @@ test.concurrent('apply waits for proxies if it takes an instance from them', asy
   const { code, stderr } = await apply(server, '3')
   expect(stderr).toMatch(/^waiting \d s for proxies$/m)
   expect(code).toBe(0)
+  expect(await apply(server, '3')).toMatchObject({ code: 0, stderr: '' })
 })
 
 test.concurrent('apply fails if its timeout is too short for the old TTL', async () => {
@@ -34,6 +35,10 @@ test.concurrent('apply fails if its timeout is too short for the old TTL', async
   const { code, stderr } = await apply(server, '2', { flags: ' --timeout 2' })
   expect(stderr).toMatch(/keep the old instances running for (30|2\d)\d s more/)
   expect(code).toBe(1)
+  // The repeated command changes nothing, but the old instance is still in caches.
+  const repeated = await apply(server, '2', { flags: ' --timeout 2' })
+  expect(repeated.stderr).toMatch(/keep the old instances running for (30|2\d)\d s more/)
+  expect(repeated.code).toBe(1)
 })
 
 test.concurrent.each(['instance drain web 10.0.0.1:80', 'host drain 10.0.0.1'])(

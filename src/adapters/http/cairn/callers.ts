@@ -33,8 +33,7 @@ export function callerEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     route: 'GET /service/proxies',
     parse: ({ params }) => ({ ref: parseServiceRef(params) }),
     access: readsService,
-    handle: async (_, grant) =>
-      jsonReply({ mayHaveProxies: await callerQueries.mayHaveProxies(grant) }),
+    handle: async (_, grant) => jsonReply(await callerQueries.findProxies(grant)),
   })
   const ofRecord = apiEndpoint({
     route: 'GET /record/callers',

@@ -132,6 +132,9 @@ function planToJson(
   const service = writer === undefined ? before : naming.find(writer)
   const name = service ? serviceQueries.describe(service).dns : serviceQueries.nameOf(ref)
   const addresses = leftUnhealthy.map(({ ip, port }) => formatAddress(ip, port))
+  let clearInMs: number | undefined
+  if (differences.length === 0) clearInMs = deps.drains.clearInMsOfLastChange(ref)
+  else if (isWritten && before) clearInMs = deps.drains.recordChange(before)
   return {
     namespace: ref.namespace,
     service: groupedName(ref),
@@ -141,7 +144,7 @@ function planToJson(
     notes: shown.length < differences.length ? [...notes, HIDDEN_REMOVALS_NOTE] : notes,
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
-    clearInMs: isWritten && before ? deps.drains.clearInMsAfterChange(before) : undefined,
+    clearInMs,
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,
   }
 }

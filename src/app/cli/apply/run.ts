@@ -50,7 +50,9 @@ export async function runApply(
   const exitCode = await waitUntilUp(services, limit, context, progress)
   if (exitCode !== 0) return exitCode
   progress?.[Symbol.dispose]()
-  return waitUntilStoppable(release.applied, { appliedAt, deadline }, context)
+  // An unchanged plan has the time that is left of an earlier command, whose wait was interrupted.
+  const unchanged = plans.filter(({ changed }) => !changed)
+  return waitUntilStoppable([...release.applied, ...unchanged], { appliedAt, deadline }, context)
 }
 
 async function rejectMissingNamespaces(

@@ -29,7 +29,10 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     wait: switchFlag(
       'also wait until every name has a healthy instance, and old instances may be stopped',
     ),
-    timeout: valueFlag('SECONDS', 'the limit for all waiting (default 60)'),
+    timeout: valueFlag(
+      'SECONDS',
+      'the limit for checks and names (default 60); if given, also for caches and proxies',
+    ),
     ...GUARD_FLAGS,
     ...OUTPUT_FLAG,
   },

@@ -7,13 +7,14 @@ import { buildServer } from './built-server.ts'
 import { compareChecks } from './headline/checks.ts'
 import { BASELINE, CAIRN, Comparison, showProgress } from './headline/comparison.ts'
 import { compareDns } from './headline/dns.ts'
+import { compareReactions } from './headline/reactions.ts'
 import { compareRegistries } from './headline/registry.ts'
 import { describeMachine, pinSelf } from './process.ts'
 import { compareRecords } from './headline/records.ts'
 
 const USAGE = `Usage: npm run bench -- [OPTION...]
 Measures the headline figures of docs/performance.md, and prints them as Markdown tables.
-Compares with the peers that are installed: knotd, named, unbound, coredns and haproxy.
+Compares with the peers that are installed: knotd, named, unbound, coredns, haproxy and consul.
 
   --baseline DIR   also measures the build in DIR, such as another checkout's dist
   --nacos COMMAND  also measures Nacos. The shell command starts in an empty directory, stays in
@@ -28,6 +29,7 @@ const PARTS = {
   'DNS answers': compareDns,
   'Nacos clients': compareRegistries,
   'Health checks': compareChecks,
+  'Reaction times': compareReactions,
   'Stored records': compareRecords,
 }
 

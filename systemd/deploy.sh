@@ -20,7 +20,7 @@ set -eu
 umask 022
 lib=/usr/lib/cairn
 run=/run/cairn-deploy
-# Allows for starting Node, loading the data and five successful readiness checks.
+# Allows for starting Node, loading the data and being ready for four seconds.
 ready_s=90
 
 emit() { echo "$*"; }

@@ -17,6 +17,7 @@ const START = 'Time to start'
 const IDLE_MEMORY = 'Memory when idle'
 const HEARTBEAT = 'HTTP heartbeat at saturation'
 const PUSH = 'Push to all subscribers'
+const FIRST_PUSH = 'First push after a quiet time'
 /** Both servers merge changes that follow each other within half a second. */
 const PUSH_PAUSE_MS = 600
 
@@ -35,7 +36,7 @@ interface ConnectedRegistry extends Contender {
 export async function compareRegistries(comparison: Comparison): Promise<void> {
   const { only, isTiny } = comparison.options
   const loadRows = [...LOADS.map(({ row }) => row), ...LARGE_SIZES.map(largeServiceRow)]
-  const rows = [START, IDLE_MEMORY, HEARTBEAT, PUSH, ...loadRows]
+  const rows = [START, IDLE_MEMORY, HEARTBEAT, PUSH, FIRST_PUSH, ...loadRows]
   if (!rows.some((row) => only.test(row))) return
   await using stack = new AsyncDisposableStack()
   const registries = await startRegistries(comparison, stack)
@@ -57,11 +58,34 @@ export async function compareRegistries(comparison: Comparison): Promise<void> {
     await sleep(2 * PUSH_PAUSE_MS)
     await comparison.takeTurns(PUSH, connected, { warmUpSeconds, measure: measurePushes })
   }
+  if (only.test(FIRST_PUSH)) await compareFirstPushes(comparison, registries)
   for (const size of LARGE_SIZES.filter((each) => only.test(largeServiceRow(each))))
     await compareLargeService(comparison, registries, size)
   // These come last, because their instances would expire during the next row.
   if (only.test(HEARTBEAT))
     await comparison.takeTurns(HEARTBEAT, registries, { warmUpSeconds, measure: measureHeartbeats })
+}
+
+/** Times a single change until ten subscribers have it, which needs no warm-up. */
+async function compareFirstPushes(
+  comparison: Comparison,
+  registries: readonly Registry[],
+): Promise<void> {
+  using stack = new DisposableStack()
+  const connected: ConnectedRegistry[] = []
+  for (const { server, httpPort } of registries) {
+    const clients = stack.use(new PacedClients(10))
+    await clients.connect(httpPort + GRPC_PORT_OFFSET, joinSharedService)
+    connected.push({ server, clients })
+  }
+  await comparison.takeTurns(FIRST_PUSH, connected, {
+    warmUpSeconds: () => 0,
+    async measure({ clients }) {
+      await sleep(2 * PUSH_PAUSE_MS)
+      const value = await clients.timePush(changeWeight)
+      return { figures: [{ row: FIRST_PUSH, value, unit: ' ms' }], failedShare: 0 }
+    },
+  })
 }
 
 async function compareLargeService(

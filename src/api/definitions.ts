@@ -89,6 +89,11 @@ export interface ReleaseEventJson {
   readonly error?: ChangeErrorJson | undefined
 }
 
+export interface ExportResponse {
+  /** For the first of the requested services. Null if one does not exist or may not be read. */
+  readonly definitions: readonly (DefinitionResponse | null)[]
+}
+
 export interface DefinitionResponse {
   /** The service's table in a service file. */
   readonly definition: Readonly<Record<string, unknown>>

@@ -69,6 +69,7 @@ export interface ApiResponses {
   'GET /service/checks': services.ServiceChecksResponse
   'DELETE /service/check': services.CheckUpdateResponse
   'PUT /definitions': definitions.ReleaseResponse
+  'POST /definitions/export': definitions.ExportResponse
   'PUT /service/policy': services.PolicyResponse
   'DELETE /service': services.ServiceDeletionResponse
   'DELETE /instance': services.InstanceDeletionResponse

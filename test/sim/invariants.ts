@@ -78,8 +78,10 @@ function checkPersistent(
   } else if (targets !== undefined) checkFound(found, expectedInstance, targets, now)
 }
 
-/** Three checks, the last of which may go unanswered; ms. */
-const CHECKED_MS = 3 * 7_000 + 500 + LATE_MAX_MS
+/** Three checks at the steady pace, at which a flapping instance returns; ms. */
+const RECOVERED_MS = 3 * 7_000 + 1_200 + LATE_MAX_MS
+/** One check at that pace, and its confirmations, all of which may go unanswered; ms. */
+const FAILED_MS = 7_000 + 3 * 1_400 + LATE_MAX_MS
 
 function checkFound(
   found: Instance,
@@ -90,7 +92,8 @@ function checkFound(
   const what = `${found.ip}:${found.port}`
   const isWell = targets.get(what).finding.outcome === 'passed'
   const changed = targets.changedAt(what)
-  const isOld = (then: SimTime): boolean => elapsedBounds(then, now).leastMs > CHECKED_MS
+  const limitMs = isWell ? RECOVERED_MS : FAILED_MS
+  const isOld = (then: SimTime): boolean => elapsedBounds(then, now).leastMs > limitMs
   if (isOld(expectedInstance.spoken) && (changed === undefined || isOld(changed))) {
     demand(
       found.healthy === isWell,

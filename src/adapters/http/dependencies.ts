@@ -85,6 +85,8 @@ export interface Readiness {
   readonly ready: boolean
   /** Human-readable reasons why the server is not ready, one line each. */
   readonly reasons: readonly string[]
+  /** The time for which the server has been ready, as far as it knows. */
+  readonly readyMs?: number
 }
 
 interface MetricsPage {

@@ -11,10 +11,10 @@ import { foreignResponseError } from '../remote/foreign-response.ts'
 /** Timeout of one health probe. Shorter than the usual timeout of a container health check. */
 const PROBE_TIMEOUT_MS = 3_000
 /**
- * Consecutive successful probes that `--wait` requires, so that a server that crashes soon after
- * starting does not pass.
+ * The time for which `--wait` requires the server to be ready, so that a server that crashes soon
+ * after starting does not pass.
  */
-const REQUIRED_SUCCESSES = 5
+const READY_MS = 4_000
 const PROBE_INTERVAL_MS = 1_000
 /** The time for finding a member of a list that responds. */
 const LIST_TIMEOUT_MS = 8_000
@@ -25,6 +25,8 @@ interface ProbeResult {
   readonly isReady: boolean
   /** The message to print: the response body or a connection error. */
   readonly message: string
+  /** The time for which the server says that it has been ready, if it says so. */
+  readonly readyMs?: number | undefined
 }
 
 /**
@@ -50,19 +52,23 @@ export async function awaitHealth(
 ): Promise<number> {
   const { write, writeStderr } = context
   const deadline = performance.now() + seconds * 1_000
-  let successes = 0
+  let readySince = Number.POSITIVE_INFINITY
   for (;;) {
-    const { isReady, message } = await probeReadiness(context)
+    const { isReady, message, readyMs } = await probeReadiness(context)
     const { url } = context
     const isLocal = new URL(url).origin === new URL(localServerUrl(settings)).origin
     const problem = isReady ? await probeDns(isLocal ? url : undefined, settings) : message
-    successes = problem === undefined ? successes + 1 : 0
-    if (successes === REQUIRED_SUCCESSES) {
+    const now = performance.now()
+    if (problem !== undefined) readySince = Number.POSITIVE_INFINITY
+    else readySince = readyMs === undefined ? Math.min(readySince, now) : now - readyMs
+    if (now - readySince >= READY_MS) {
       write(message)
       return 0
     }
-    if (problem !== undefined && performance.now() > deadline) {
-      writeStderr(problem)
+    // A server that is ready at the deadline gets the time to prove that it stays so.
+    const graceMs = problem === undefined ? READY_MS + PROBE_INTERVAL_MS : 0
+    if (now > deadline + graceMs) {
+      writeStderr(problem ?? 'cairn: the server does not stay ready\n')
       return 1
     }
     await sleep(PROBE_INTERVAL_MS)
@@ -85,7 +91,9 @@ async function fetchReadiness(url: string): Promise<ProbeResult> {
     const response = await fetchWithKey(routeUrl(url, '/readyz?verbose'), { signal })
     const text = await response.text()
     if (!/(?:^|\n)(?:ok|not ready)$/.test(text)) throw foreignResponseError(response.status, url)
-    return { isReady: response.ok, message: `${text}\n` }
+    const header = response.headers['cairn-ready-ms']
+    const readyMs = header === undefined ? undefined : Number(header)
+    return { isReady: response.ok, message: `${text}\n`, readyMs }
   } catch (error) {
     if (error instanceof CairnError) throw error
     throw new CairnError('unavailable', `cannot connect to ${new URL(url).origin}`)

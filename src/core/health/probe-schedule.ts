@@ -24,6 +24,8 @@ const SLOTS = 512
 export interface ScheduledProbe {
   readonly check: HealthCheck
   dueAt: number
+  /** The slot of the timer wheel in which the target waits. Its entries elsewhere are outdated. */
+  slot: number | undefined
   /** True once checks have stopped. The timer wheel discards the entry lazily. */
   isCancelled: boolean
 }
@@ -85,7 +87,7 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
     this.#cursor = slotOf(now)
   }
 
-  /** With `isAwaited`, a check of any type takes the first possible slot. */
+  /** Schedules or moves a check. With `isAwaited`, it takes the first possible slot. */
   addAt(target: Target, dueAt: number, isAwaited: boolean = false): void {
     target.dueAt = dueAt
     this.#size++
@@ -93,7 +95,8 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
     const earliest = Math.max(slotOf(target.dueAt) + 1, this.#cursor + 1)
     const step = !isAwaited && isCoarse(target.check) ? COARSE_SLOTS : 1
     const slot = Math.ceil(earliest / step) * step
-    this.#slots[Math.min(slot, this.#cursor + SLOTS - 1) % SLOTS]?.push(target)
+    target.slot = Math.min(slot, this.#cursor + SLOTS - 1) % SLOTS
+    this.#slots[target.slot]?.push(target)
   }
 
   /** Removes and returns the due targets. */
@@ -106,7 +109,8 @@ export class ProbeSchedule<Target extends ScheduledProbe> {
       const batch = this.#slots[this.#cursor % SLOTS]?.splice(0) ?? []
       this.#size -= batch.length
       for (const target of batch) {
-        if (target.isCancelled) continue
+        if (target.isCancelled || target.slot !== this.#cursor % SLOTS) continue
+        target.slot = undefined
         if (target.dueAt > now) this.addAt(target, target.dueAt)
         else due.push(target)
       }

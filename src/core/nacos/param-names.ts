@@ -31,6 +31,7 @@ export type ParamName =
   | 'remove'
   | 'undrain'
   | 'definitions'
+  | 'services'
   | 'step'
   | 'acceptAll'
   | 'safe'
@@ -341,6 +342,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   step: SHORT,
   readOnly: SHORT,
   definitions: BY_SETTING,
+  services: 524_288,
   alias: 128,
   serviceNameParam: 512,
   groupNameParam: 128,

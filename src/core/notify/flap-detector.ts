@@ -1,8 +1,6 @@
+import { FLAP_FAILURES, FLAP_WINDOW_MS } from '../registry/flapping.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 
-/** An instance is flapping if it fails this many times within `WINDOW_MS`. */
-const FLAP_FAILURES = 3
-const WINDOW_MS = 600_000
 /** Initial pause before a flapping instance is reported again. It doubles each time. */
 export const FLAP_QUIET_MS = 1_800_000
 const PAUSE_MAX_MS = 86_400_000
@@ -31,7 +29,7 @@ export class FlapDetector {
     const failures = [...before.failures, now].slice(-FLAP_FAILURES)
     const shouldNotify =
       failures.length === FLAP_FAILURES &&
-      now - (failures[0] ?? 0) <= WINDOW_MS &&
+      now - (failures[0] ?? 0) <= FLAP_WINDOW_MS &&
       now >= before.quietUntil
     this.#states.delete(id)
     this.#states.set(id, shouldNotify ? startQuietPeriod(before, now) : { ...before, failures })

@@ -42,6 +42,8 @@ export interface ProbeTarget extends ScheduledProbe {
   skipped: number
   /** Number of consecutive checks that failed while those of another member passed. */
   overruled: number
+  /** When this member's checks have lately made the instance unhealthy. */
+  falls: readonly number[]
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -52,6 +54,8 @@ export interface ProbeTarget extends ScheduledProbe {
    */
   wasReached: boolean
 }
+
+const NO_FALLS: readonly number[] = []
 
 type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'wasReached' | 'hasResolved'>
 
@@ -250,7 +254,9 @@ export class CheckTargets {
       wasSlow: false,
       skipped: 0,
       overruled: 0,
+      falls: NO_FALLS,
       dueAt: 0,
+      slot: undefined,
       isCancelled: false,
     }
     this.#targets.set(idOf(fields.ref, fields.key), target)

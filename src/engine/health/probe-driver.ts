@@ -1,8 +1,10 @@
 /**
  * The life of a health check: `#tick` queues the checks that are due, `#probe` hands one to the
  * prober, and `#onResult` takes its result. `judgeCheck` decides what the result means for the
- * instance's health, and `#commitResult` commits a change.
+ * instance's health. `#commitResult` commits a change, and `#confirm` moves the next check forward
+ * if a change may be coming.
  */
+import { confirmationDelay, withFall } from '../../core/health/confirmation.ts'
 import { isInService } from '../../core/routing/impact.ts'
 import type { UpgradeState } from '../upgrade-state.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
@@ -610,7 +612,9 @@ export class ProbeDriver implements Disposable {
       const ofPeers = own.role ? [] : [{ outcome: this.#deps.outcomeOnPeers(ref, key), error: '' }]
       this.gaps.record(target, own, weighOpinions(own, ofPeers).outcome)
     } else if (peers) {
-      peers.ask(target, result, (all) => {
+      // The next check does not wait for the peers, unless they have overruled the previous one.
+      if (target.overruled === 0) this.#confirm(target, result, startedAt)
+      peers.ask(target, result, startedAt, (all) => {
         const agreed = this.#judgeName(target, weighOpinions(result, all))
         const tried = all.filter(({ outcome }) => outcome !== 'untried')
         const entry = { ...logged, ...agreed, ...(tried.length > 0 && { opinions: tried }) }
@@ -651,8 +655,27 @@ export class ProbeDriver implements Disposable {
     if (instance === undefined) return
     const { state, change } = judgeCheck(target.state, result, instance, thresholdsOf(check))
     target.state = state
+    if (change === 'down' && instance.down === undefined)
+      target.falls = withFall(target.falls, this.#deps.clock.now())
     if (change === 'up') this.#commitResult(ref, instance, true)
     else if (change === 'down') this.#commitResult(ref, instance, false, readFailure(result.error))
+    else this.#confirm(target, result, target.countedAt)
+  }
+
+  /** Moves the next check forward if it has to confirm a result. It still waits for the limits. */
+  #confirm(target: ProbeTarget, result: ProbeResult, startedAt: number): void {
+    const { ref, key, check, falls, isHealthy } = target
+    // Nearly every result is this one, and a later check may have begun while peers were asked.
+    if ((isHealthy && result.outcome === 'passed') || target.startedAt > startedAt) return
+    const { registry, clock, load } = this.#deps
+    const instance = registry.find(ref, key)
+    if (instance === undefined || this.cutOff.excuses(startedAt)) return
+    const now = clock.now()
+    const isShortOfCpu = load?.isShortOfCpu === true
+    const delayMs = confirmationDelay(result, { check, instance, falls, isShortOfCpu, now })
+    if (delayMs === undefined || startedAt + delayMs >= target.dueAt) return
+    this.#schedule.addAt(target, Math.max(startedAt + delayMs, now), true)
+    this.#arm()
   }
 
   #commitResult(ref: ServiceRef, before: Instance, hasPassed: boolean, failure?: string): void {

@@ -43,6 +43,11 @@ interface Question {
   readonly onDone: (opinions: readonly Opinion[]) => void
 }
 
+interface DatedOpinion {
+  readonly opinion: Opinion & { readonly member: MemberName }
+  readonly at: number
+}
+
 /** What a peer will be sent. Instances are identified by their record keys. */
 interface Outbox {
   readonly requests: string[]
@@ -59,6 +64,8 @@ export class SecondOpinions implements Disposable {
   readonly #questions = new Map<ProbeTarget, Set<Question>>()
   /** The members that wait for this member's next finding. */
   readonly #askers = new WeakMap<ProbeTarget, Set<MemberName>>()
+  /** Each peer's latest finding about a target, with the time of its arrival. */
+  readonly #latest = new WeakMap<ProbeTarget, Map<MemberName, DatedOpinion>>()
   readonly #outboxes = new Map<MemberName, Outbox>()
   #timer: Disposable | undefined
   #isDisposed = false
@@ -71,8 +78,16 @@ export class SecondOpinions implements Disposable {
   /**
    * Asks the peers to repeat a check. Calls `onDone` with the opinions, this member's first, once a
    * peer's check has passed, the awaited peers have replied, or the timeout has passed again.
+   *
+   * A finding counts if it has arrived since the check `startedAt`. So a check that confirms a
+   * timeout need not wait for the peers: they have repeated the previous one in the meantime.
    */
-  ask(target: ProbeTarget, { outcome, error }: Finding, onDone: Question['onDone']): void {
+  ask(
+    target: ProbeTarget,
+    { outcome, error }: Finding,
+    startedAt: number,
+    onDone: Question['onDone'],
+  ): void {
     const { clock, queries } = this.#deps
     const isAlone = this.#deps.awaited().every((member) => member === queries.self)
     const waitMs = isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
@@ -83,6 +98,9 @@ export class SecondOpinions implements Disposable {
     }
     this.#questions.getOrInsertComputed(target, () => new Set()).add(question)
     this.request([target])
+    for (const { opinion, at } of this.#latest.get(target)?.values() ?? []) {
+      if (at > startedAt) this.#addOpinion(target, question, opinion)
+    }
   }
 
   /** Sends all peers this member's `NetworkReport`, and asks them to check the targets. */
@@ -125,7 +143,7 @@ export class SecondOpinions implements Disposable {
     })
     for (const finding of asObjects(findings)) {
       const target = this.#find(asString(finding['path']))
-      if (target !== undefined) this.#addOpinion(target, from, readFinding(finding))
+      if (target !== undefined) this.#onFinding(target, from, readFinding(finding))
     }
     for (const path of asStrings(requests)) {
       const target = this.#find(path)
@@ -150,12 +168,21 @@ export class SecondOpinions implements Disposable {
     return this.#deps.targets.find(ref, key)
   }
 
-  #addOpinion(target: ProbeTarget, member: MemberName, finding: Finding): void {
-    for (const question of this.#questions.get(target) ?? []) {
-      question.opinions.set(member, { member, ...finding })
-      const isComplete = this.#deps.awaited().every((name) => question.opinions.has(name))
-      if (isComplete || finding.outcome === 'passed') this.#close(target, question)
+  #onFinding(target: ProbeTarget, member: MemberName, finding: Finding): void {
+    const opinion = { member, ...finding }
+    if (finding.outcome !== 'untried') {
+      const latest = this.#latest.getOrInsertComputed(target, () => new Map())
+      latest.set(member, { opinion, at: this.#deps.clock.now() })
     }
+    for (const question of this.#questions.get(target) ?? [])
+      this.#addOpinion(target, question, opinion)
+  }
+
+  #addOpinion(target: ProbeTarget, question: Question, opinion: DatedOpinion['opinion']): void {
+    if (this.#questions.get(target)?.has(question) !== true) return
+    question.opinions.set(opinion.member, opinion)
+    const isComplete = this.#deps.awaited().every((name) => question.opinions.has(name))
+    if (isComplete || opinion.outcome === 'passed') this.#close(target, question)
   }
 
   #close(target: ProbeTarget, question: Question): void {

@@ -2,6 +2,7 @@ import { hashLabel } from '../../core/dns/labels.ts'
 import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import {
+  createServiceFinder,
   emptyService,
   groupedName,
   type RegistryService,
@@ -115,6 +116,17 @@ export class ServiceQueries {
       }
       return { count: matches.length, services }
     })
+  }
+
+  /** Returns a function that finds a service by its grouped name, if the caller may read it. */
+  createFinder(grant: Grant<BrowseServices>): (name: string) => RegistryService | undefined {
+    const { namespace } = grant.action
+    const find = createServiceFinder(this.#deps.registry.snapshot.namespaces.get(namespace))
+    const isVisible = createVisibilityFilter(grant, namespace)
+    return (name) => {
+      const service = find(name)
+      return service && isVisible?.(service.ref) !== false ? service : undefined
+    }
   }
 
   /** Returns the first services that match a search text, from all namespaces but `except`. */

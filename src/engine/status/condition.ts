@@ -20,13 +20,26 @@ export class ConditionReader {
   phase: ServerPhase = 'starting'
   readonly #ports: StatusPorts
   readonly #observedDns: () => ObservedDns
+  #readySince: number | undefined
 
   constructor(ports: StatusPorts, observedDns: () => ObservedDns) {
     this.#ports = ports
     this.#observedDns = observedDns
   }
 
+  /** The time for which every `read` has found the server ready. Timers read it every second. */
+  get readyMs(): number {
+    return this.#readySince === undefined ? 0 : this.#ports.clock.now() - this.#readySince
+  }
+
   read(): ServerCondition {
+    const condition = this.#assess()
+    if (condition.reasons.length > 0) this.#readySince = undefined
+    else this.#readySince ??= this.#ports.clock.now()
+    return condition
+  }
+
+  #assess(): ServerCondition {
     const { engine, dns, storage, listeners, cluster } = this.#ports
     return assessCondition({
       ...this.#observedDns(),

@@ -91,6 +91,7 @@ const PARAMS = new URLSearchParams({
   port: '80',
   metadata: '{"a":"b"}',
   instances: '[]',
+  services: '[]',
   healthy: 'true',
   clusterName: 'DEFAULT',
   checkPort: '80',

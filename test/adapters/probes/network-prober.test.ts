@@ -107,7 +107,7 @@ test.each<[HealthCheck['checker'], number]>([
 test('slow name resolution is not counted as a failure of the instance', async () => {
   const clock = new SimClock()
   const lookUp = () => {
-    clock.pass(450)
+    clock.pass(1_150)
     return Promise.resolve({ addresses: ['127.0.0.1'] })
   }
   const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }

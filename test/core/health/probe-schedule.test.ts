@@ -70,7 +70,12 @@ test('a cancelled probe is never due, and the next poll is at the first due time
 function filled(size: number, check = checkOf('TCP')) {
   const rng = new SeededRng(2)
   const schedule = new ProbeSchedule<ScheduledProbe>(START)
-  const all = Array.from({ length: size }, () => ({ check, dueAt: 0, isCancelled: false }))
+  const all = Array.from({ length: size }, () => ({
+    check,
+    dueAt: 0,
+    slot: undefined,
+    isCancelled: false,
+  }))
   for (const probe of all) schedule.addAt(probe, START + randomCheckPeriod(rng))
   return { schedule, all, rng }
 }

@@ -33,7 +33,7 @@ test("a busy peer's reply does not hide the next peer's success", () => {
   const reply = (from: string, finding: Finding) =>
     receive?.(JSON.stringify({ findings: [{ path, ...finding }] }), from)
   const heard: Opinion[] = []
-  opinions.ask(target, { outcome: 'failed', error: 'timeout' }, (all) => heard.push(...all))
+  opinions.ask(target, { outcome: 'failed', error: 'timeout' }, 0, (all) => heard.push(...all))
   reply('b', NO_OPINION)
   reply('c', { outcome: 'passed', error: '' })
   expect(heard.at(-1)).toMatchObject({ member: 'c', outcome: 'passed' })

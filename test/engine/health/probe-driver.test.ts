@@ -195,7 +195,7 @@ test('a backlog of checks starts in small batches', async () => {
 })
 
 test('limits the number of concurrent checks and of checks per second', async () => {
-  const atOnceMax = 5
+  const atOnceMax = 12
   const built = await build({
     checks: { ...HEALTH.checks, concurrentMax: atOnceMax, perSecondMax: 8 },
   })

@@ -355,6 +355,13 @@ export const MUTANTS: readonly Mutant[] = [
     put: '',
   },
   {
+    name: 'a failed check is not confirmed',
+    seed: 2,
+    file: 'src/core/health/confirmation.ts',
+    find: "if (outcome === 'untried') return undefined",
+    put: "if (outcome !== 'passed') return undefined",
+  },
+  {
     name: 'a recovered instance stays unhealthy',
     seed: 9,
     file: STRIKES,

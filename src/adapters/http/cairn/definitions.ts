@@ -1,3 +1,6 @@
+import type { DefinitionResponse } from '../../../api/definitions.ts'
+import { parseNamespaceId } from '../../../core/registry/ids.ts'
+import { estimateServiceMemory } from '../../../core/registry/state.ts'
 import type { DefinitionChangeJson } from '../../../api/risks.ts'
 import { exportDefinition } from '../../../core/definitions/export-definition.ts'
 import {
@@ -9,8 +12,8 @@ import {
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import { invalid, type CairnError } from '../../../kernel/errors.ts'
-import { asObjects, asString } from '../../../kernel/json.ts'
-import { listsNamespaces, readsService, writesService } from '../auth-actions.ts'
+import { asObjects, asString, asStrings } from '../../../kernel/json.ts'
+import { listsNamespaces, readsService, seesServices, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import {
@@ -26,10 +29,14 @@ import { jsonReply } from './json-replies.ts'
 import { release, releaseEndpoint } from './release.ts'
 import { risksToJson } from './risk-replies.ts'
 
+/** The estimated memory of the services in one response of an export, about 1,000 instances. */
+const EXPORT_SIZE_MAX = 1_000_000
+
 /** Returns the endpoints behind `cairn apply`, `cairn unit` and `cairn export`. */
 export function definitionEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [
     exportEndpoint(deps),
+    exportManyEndpoint(deps),
     applyEndpoint(deps, 'PUT'),
     applyEndpoint(deps, 'DELETE'),
     releaseEndpoint(deps),
@@ -46,6 +53,34 @@ function exportEndpoint({ naming }: HttpDeps): AnyEndpoint {
       const service = naming.find(grant)
       if (service === undefined) throw noServiceError()
       return jsonReply(exportDefinition(service, owner))
+    },
+  })
+}
+
+/**
+ * Returns the endpoint that exports the first services of a list. A response ends after a few
+ * milliseconds of work, so that a large export holds up nothing else.
+ */
+function exportManyEndpoint({ serviceQueries }: HttpDeps): AnyEndpoint {
+  return apiEndpoint({
+    route: 'POST /definitions/export',
+    parse: ({ params }) => ({
+      namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
+      names: asStrings(parseBoundedJson(requiredParam(params, 'services'))),
+      owner: optionalOwner(params),
+    }),
+    access: seesServices,
+    handle({ names, owner }, grant) {
+      const find = serviceQueries.createFinder(grant)
+      const definitions: (DefinitionResponse | null)[] = []
+      let size = 0
+      for (const name of names) {
+        if (size >= EXPORT_SIZE_MAX) break
+        const found = find(name)
+        definitions.push(found ? exportDefinition(found, owner) : null)
+        size += found ? estimateServiceMemory(found) : 0
+      }
+      return jsonReply({ definitions })
     },
   })
 }

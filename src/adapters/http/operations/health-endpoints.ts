@@ -65,9 +65,11 @@ export function probeEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 function readyz(deps: HttpDeps, isVerbose: boolean): HttpReply {
-  const { ready, reasons } = deps.readiness()
+  const { ready, reasons, readyMs = 0 } = deps.readiness()
   const lines = !ready || isVerbose ? reasons.map((reason) => `[-] ${reason}\n`).join('') : ''
-  return ready ? textReply(`${lines}ok`) : textReply(`${lines}not ready`, 503)
+  if (!ready) return textReply(`${lines}not ready`, 503)
+  if (!isVerbose) return textReply('ok')
+  return { ...textReply(`${lines}ok`), headers: { 'cairn-ready-ms': String(Math.floor(readyMs)) } }
 }
 
 async function metricsReply(

@@ -4,15 +4,16 @@ import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
+import { onGuardingServer } from '../../remote/server-version.ts'
 import { readSavedServices } from '../backup/contents.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
 import type { ExportArgs } from './usage.ts'
-import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
-const CONCURRENCY = 16
+/** The services in one request. Their names fit into its parameter at any length. */
+const BATCH = 400
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject
@@ -46,21 +47,23 @@ async function fetchDefinitions(
   const owner = args.flags.get('owner') ?? ''
   const matches = await fetchServices(args, url, owner)
   const rows = matches.length > 0 ? matches : await fetchByDnsName(args, context, owner)
-  const exported = new Map<ServiceRow, ExportedService>()
-  await forEachConcurrent(rows, CONCURRENCY, async (row) => {
-    const { namespace, group, service, dns } = row
-    const query = { namespaceId: namespace, groupName: group, serviceName: service, owner }
-    const response = await callRoute(url, 'GET /service/definition', query).catch(
-      (error: unknown) => {
-        // The service was removed after it was listed.
-        if (error instanceof CairnError && error.reason === 'no_service') return undefined
-        throw error
-      },
-    )
-    const { definition = {}, omitted = [] } = response ?? {}
-    exported.set(row, { namespace, group, service, dns, definition, omitted })
-  })
-  return rows.flatMap((row) => exported.get(row) ?? [])
+  const exported: ExportedService[] = []
+  for (const [namespaceId, left] of Map.groupBy(rows, ({ namespace }) => namespace)) {
+    while (left.length > 0) {
+      const names = left.slice(0, BATCH).map(({ group, service }) => `${group}@@${service}`)
+      const form = { namespaceId, owner, services: JSON.stringify(names) }
+      const { definitions } = await onGuardingServer(() =>
+        callRoute(url, 'POST /definitions/export', form),
+      )
+      if (definitions.length === 0) throw new CairnError('unavailable', 'the export is incomplete')
+      for (const [i, row] of left.splice(0, definitions.length).entries()) {
+        // A service may have been removed after it was listed.
+        const { definition = {}, omitted = [] } = definitions[i] ?? {}
+        exported.push({ ...row, definition, omitted })
+      }
+    }
+  }
+  return exported
 }
 
 async function readDefinitions(

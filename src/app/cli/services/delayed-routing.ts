@@ -4,7 +4,7 @@ import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { findService } from './resolve-service.ts'
 
-/** Warns if a service's routing misses its Nacos clients. That is advice, so the lookup may fail. */
+/** Warns if a service's routing misses its Nacos clients. It is advice, so its lookup may fail. */
 export async function warnOfDelayedRouting(
   params: Form,
   context: ClientCommandContext,

@@ -14,13 +14,13 @@ export const CHECK_TYPES = {
     label: 'TCP',
     healthyIf: 'It accepts a connection.',
     options: [],
-    timeoutMs: 500,
+    timeoutMs: 1_200,
   },
   HTTP: {
     label: 'HTTP',
     healthyIf: 'A GET request returns an expected status. Cairn does not follow redirects.',
     options: ['path', 'headers', 'status'],
-    timeoutMs: 500,
+    timeoutMs: 1_200,
   },
   HTTPS: {
     label: 'HTTPS',
@@ -80,7 +80,10 @@ interface CheckType extends Gated {
   readonly healthyIf: string
   /** The options besides the common ones. */
   readonly options: readonly OptionName[]
-  /** The default timeout, if the check needs no handshake or login. */
+  /**
+   * The default timeout, if the check needs no handshake or login. It must outlast the second
+   * after which TCP repeats a lost packet.
+   */
   readonly timeoutMs?: number
   /** The default port, if it is not the instance's. */
   readonly port?: number

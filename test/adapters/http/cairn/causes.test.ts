@@ -3,6 +3,7 @@ import type { RegistryChange } from '../../../../src/core/registry/changes.ts'
 import type { ConnectionId } from '../../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import { instance, ref } from '../../../core/registry/build.ts'
+import { REFUSED } from '../../../sim/prober.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const ORDERS = ref('orders')
@@ -47,6 +48,7 @@ test.each([
   ['deregistered', 'deregistered', PERSISTENT, remove(PERSISTENT, 'deregistered')],
 ])('why, the history and webhooks agree on the cause %s', async (cause, text, healthy, change) => {
   await using fixture = new HttpFixture()
+  fixture.prober.targets.set('10.0.0.1:8080', REFUSED)
   const bodies: unknown[] = []
   fixture.webhook = ({ body }) => {
     bodies.push(JSON.parse(body))

@@ -116,6 +116,10 @@ test('a client sees only the services that it may read', async () => {
   expect((await fixture.request(`GET /cairn/v1/service?serviceName=a-fine&${login}`)).status).toBe(
     403,
   )
+  const names = `services=["c-half","a-fine","c-absent"]`
+  expect(await fixture.json(`POST /cairn/v1/definitions/export?${login}`, names)).toMatchObject({
+    definitions: [{ omitted: [] }, null, null],
+  })
 })
 
 test.each(['state=ill', 'limit=10001', 'limit=-1', 'limit=x', 'namespaceId=%20/'])(

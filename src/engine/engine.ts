@@ -421,7 +421,7 @@ export function createEngine(
 
   const definitions = new Definitions({ registry, durable, audit, builder, collisions, primaries })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
-  const returnChecks = new ReturnChecks({ registry, trials })
+  const returnChecks = new ReturnChecks({ registry, trials, health, clock })
   const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }
   const hostDrains = new HostDrains(hostDrainDeps)
   const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials, gaps: probes.gaps }

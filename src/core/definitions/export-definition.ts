@@ -18,9 +18,8 @@ import { STORED_POLICY_KEYS, type ValueForm } from '../registry/policy-keys.ts'
 import { NAME_PREFIX } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { omitKeys } from './definition.ts'
-import { parseAddress, TO_TEXT } from './parse-definition.ts'
+import { isValidAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
-import { tryParse } from '../../kernel/try-parse.ts'
 import { DRAIN_MARKS, withoutDrains } from '../registry/drain-marks.ts'
 
 export interface ExportedDefinition {
@@ -104,10 +103,6 @@ const FROM_TEXT: Readonly<Record<ValueForm, (text: string) => unknown>> = {
         return [part.slice(0, colon), Number(part.slice(colon + 1))]
       }),
     ),
-}
-
-function isValidAddress(address: string): boolean {
-  return tryParse(() => parseAddress(address)) !== undefined
 }
 
 /** Returns an instance's address as it is registered, unless a file cannot hold that spelling. */

@@ -29,6 +29,7 @@ import {
   type ServiceDefinition,
 } from './definition.ts'
 import { parseBoolean } from '../../kernel/keywords.ts'
+import { tryParse } from '../../kernel/try-parse.ts'
 
 /** Keys and list indexes that lead to a value of a definition. */
 export type KeyPath = readonly (string | number)[]
@@ -91,6 +92,10 @@ export function parseAddress(value: unknown): Pick<InstanceDefinition, 'ip' | 'p
   }
   if (Number(port) < 1 || Number(port) > 65_535) throw invalid('the port must be from 1 to 65535')
   return { ip: parseHost(host), port: parsePort(port) }
+}
+
+export function isValidAddress(address: string): boolean {
+  return tryParse(() => parseAddress(address)) !== undefined
 }
 
 class DefinitionParser {

@@ -189,6 +189,7 @@ type CheckParam =
   | 'keepScope'
   | 'allowEmpty'
   | 'ifReady'
+  | 'heardWithinMs'
 
 /** Cairn-specific parameters for an override's scope and duration. */
 type OverrideParam = 'scope' | 'for'
@@ -292,6 +293,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   keepScope: SHORT,
   allowEmpty: SHORT,
   ifReady: SHORT,
+  heardWithinMs: SHORT,
   owner: 128,
   ownUnit: SHORT,
   values: 262_144,

@@ -41,6 +41,12 @@ import { forecastEdit, type ServiceEdit } from './service-edit.ts'
 
 export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
 
+interface HostUndrainRequest {
+  readonly host: string
+  readonly ifReady: boolean
+  readonly heardWithinMs: number | undefined
+}
+
 interface Deps extends DefinitionChangeDeps {
   readonly guard: Guard
   readonly releases: Releases
@@ -152,13 +158,13 @@ export class GuardedChanges {
   undrainHost(
     grant: Grant<DrainHosts>,
     options: GuardOptions,
-    { host, ifReady }: { readonly host: string; readonly ifReady: boolean },
+    { host, ifReady, heardWithinMs }: HostUndrainRequest,
   ): Promise<Guarded<HostDrainOutcome>> {
     const { changeRisks, hostDrains } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
     const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, endHostDrain)
     return this.#run(grant, query, assess, (own) =>
-      ifReady ? hostDrains.endIfReady(own, host) : hostDrains.end(own, host),
+      ifReady ? hostDrains.endIfReady(own, host, heardWithinMs) : hostDrains.end(own, host),
     )
   }
 

@@ -141,7 +141,11 @@ export class HostDrains {
    * only once every service that it took out has such an instance. Until then the rule stays, so
    * that an application which registers late is checked before it gets traffic, too.
    */
-  async endIfReady(grant: Grant<DrainHosts>, spelling: string): Promise<HostDrainOutcome> {
+  async endIfReady(
+    grant: Grant<DrainHosts>,
+    spelling: string,
+    heardWithinMs?: number,
+  ): Promise<HostDrainOutcome> {
     const { durable, returnChecks } = this.#deps
     const host = canonicalHost(spelling)
     await durable.afterSync(grant, () => undefined)
@@ -153,7 +157,7 @@ export class HostDrains {
     const present = await this.#scan(grant, (service) =>
       expected.has(serviceId(service.ref)) ? keysAt(service, host) : [],
     )
-    const obstacles = await returnChecks.run(present)
+    const obstacles = await returnChecks.run(present, heardWithinMs)
     for (const [{ ref }, reason] of obstacles) expected.set(serviceId(ref), { ref, reason })
     const ready = present.filter((target) => !obstacles.has(target))
     for (const { ref } of ready) expected.delete(serviceId(ref))

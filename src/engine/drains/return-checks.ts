@@ -6,6 +6,8 @@ import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { findService, type ServiceRef } from '../../core/registry/state.ts'
 import type { CheckTrials } from '../health/check-trials.ts'
+import type { LeaseExpiry } from '../health/lease-expiry.ts'
+import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 
 /** One run of trials starts checks for a second. This bounds the wait for a host's thousands. */
@@ -19,6 +21,8 @@ export interface InstanceTarget {
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot' | 'find'>
   readonly trials: Pick<CheckTrials, 'run' | 'hurry' | 'distrust'>
+  readonly health: Pick<LeaseExpiry, 'leaseStatusOf'>
+  readonly clock: Pick<EngineClock, 'wall'>
 }
 
 /**
@@ -36,11 +40,16 @@ export class ReturnChecks {
     this.#deps = deps
   }
 
-  /** Returns why each target is not ready for traffic. A target that is ready has no entry. */
+  /**
+   * Returns why each target is not ready for traffic. A target that is ready has no entry. One that
+   * has only heartbeats to show must have sent one `heardWithinMs`.
+   */
   async run<Target extends InstanceTarget>(
     targets: readonly Target[],
+    heardWithinMs: number = Number.POSITIVE_INFINITY,
   ): Promise<ReadonlyMap<Target, string>> {
-    const { trials } = this.#deps
+    const { trials, clock } = this.#deps
+    const heardSince = clock.wall() - heardWithinMs
     const checks = new Map<Target, HealthCheck>()
     for (const target of targets) {
       const check = this.#checkOf(target)
@@ -52,7 +61,9 @@ export class ReturnChecks {
 
     const obstacles = new Map<Target, string>()
     for (const target of targets) {
-      const obstacle = this.#findObstacle(target, checks.has(target), findings.get(target))
+      const obstacle =
+        this.#findObstacle(target, checks.has(target), findings.get(target)) ??
+        (checks.has(target) ? undefined : this.#findSilence(target, heardSince))
       if (obstacle === undefined) continue
       obstacles.set(target, obstacle)
       trials.hurry(target.ref, [target.key])
@@ -95,6 +106,15 @@ export class ReturnChecks {
       return `its check fails: ${describeFailure(finding.error) ?? finding.error}`
     if (hasCheck && finding === undefined) return 'Cairn was too busy to check it'
     return instance.healthy ? undefined : 'it is not healthy yet'
+  }
+
+  /** A killed application stays registered and healthy until its heartbeats time out. */
+  #findSilence({ ref, key }: InstanceTarget, heardSince: number): string | undefined {
+    const { registry, health } = this.#deps
+    const instance = registry.find(ref, key)
+    if (instance === undefined || instance.connection !== undefined) return undefined
+    const heardAt = health.leaseStatusOf(ref, instance)?.lastSeenAt ?? Number.POSITIVE_INFINITY
+    return heardAt < heardSince ? 'its next heartbeat has not arrived yet' : undefined
   }
 }
 

@@ -486,6 +486,16 @@ test('config diff compares two versions, and reports line ends once', async () =
   })
 })
 
+test('instance undrain --wait waits for an instance that is not registered', async () => {
+  await cairn('instance add away 127.0.8.4:80')
+  const { code, stderr } = await run('instance undrain away 127.0.8.5:80 --wait --timeout 1s')
+  expect([code, stderr]).toEqual([1, expect.stringContaining('127.0.8.5:80 is not registered')])
+})
+
+test.each(['127.0.1,3:80', '127.0.1.3:80:80'])('instance add refuses %s', async (address) => {
+  await expect(run(`instance add typo ${address}`)).rejects.toThrow('is not ADDRESS:PORT')
+})
+
 test('service set takes --check', async () => {
   await cairn('service add flagged', 'service set flagged --check http:/ready')
   expect(await cairn('service show flagged')).toContain('/ready')

@@ -1,5 +1,10 @@
 import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
-import { optionalParam, type RequestParams, booleanParam } from '../../../core/nacos/params.ts'
+import {
+  booleanParam,
+  optionalParam,
+  parseInteger,
+  type RequestParams,
+} from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
 import { OWNER_KEY, parseOwner } from '../../../core/registry/owners.ts'
@@ -118,18 +123,32 @@ async function drain(
   }
 }
 
+/** Parses the conditions under which a request ends a drain. */
+export function parseReadiness(params: RequestParams): {
+  readonly ifReady: boolean
+  readonly heardWithinMs: number | undefined
+} {
+  const within = optionalParam(params, 'heardWithinMs')
+  return {
+    ifReady: booleanParam(params, 'ifReady', false),
+    heardWithinMs: within === '' ? undefined : parseInteger(within),
+  }
+}
+
 function endEndpoint(deps: HttpDeps): AnyEndpoint {
   return guardedEndpoint(deps, {
     route: 'DELETE /instance/drain',
     parse: (http) => ({
       ...parseDrainRequest(http.params),
-      ifReady: booleanParam(http.params, 'ifReady', false),
+      ...parseReadiness(http.params),
       begin: parseGuard(http),
     }),
     access: writesService,
-    async handle({ begin, ifReady, ...address }, grant) {
+    async handle({ begin, ifReady, heardWithinMs, ...address }, grant) {
       const request = begin('way_out')
-      const unready = ifReady ? await describeUnready(deps, grant, address) : undefined
+      const unready = ifReady
+        ? await describeUnready(deps, grant, address, heardWithinMs)
+        : undefined
       if (unready !== undefined) return jsonReply(unready)
       const result = await deps.guardedChanges.editService(grant, request, {
         addresses: [address],
@@ -151,12 +170,14 @@ async function describeUnready(
   { naming, returnChecks }: HttpDeps,
   grant: Grant<WriteService>,
   address: DrainParams,
+  heardWithinMs: number | undefined,
 ): Promise<DrainResponse | undefined> {
   const { ref } = address
   const instances = await naming.withTargets(grant, [address], (service) =>
     requireInstances(service, address),
   )
-  const obstacles = await returnChecks.run(instances.map(({ key }) => ({ ref, key })))
+  const targets = instances.map(({ key }) => ({ ref, key }))
+  const obstacles = await returnChecks.run(targets, heardWithinMs)
   const [reason] = obstacles.values()
   if (reason === undefined || obstacles.size < instances.length) return undefined
   const awaited = [{ namespace: ref.namespace, group: ref.group, name: ref.name, reason }]

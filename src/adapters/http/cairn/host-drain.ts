@@ -4,6 +4,7 @@ import type { WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { booleanParam, requiredParam } from '../../../core/nacos/params.ts'
 import { findInstance, resolveCluster } from '../../../core/nacos/find-instance.ts'
+import { parseReadiness } from './drain.ts'
 import { instanceAuditName } from './instance-params.ts'
 import { instanceKey, parseHost, splitInstanceKey } from '../../../core/registry/ids.ts'
 import { jsonReply } from './json-replies.ts'
@@ -65,7 +66,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     route: 'DELETE /hosts/drain',
     parse: (http) => ({
       host: parseHost(requiredParam(http.params, 'ip')),
-      ifReady: booleanParam(http.params, 'ifReady', false),
+      ...parseReadiness(http.params),
       begin: parseGuard(http),
     }),
     access: drainsHosts,

@@ -1,9 +1,10 @@
-import { UNDRAIN_TIMEOUT } from '../define-command.ts'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AwaitedJson } from '../../../api/services.ts'
 import { CairnError } from '../../../kernel/errors.ts'
+import type { Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeout } from '../config/usage.ts'
+import { UNDRAIN_TIMEOUT } from '../define-command.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 
 /** Each request runs the instances' checks, which count only once per second. */
@@ -23,12 +24,14 @@ export function parseUndrainTimeout(text: string = UNDRAIN_TIMEOUT): number {
 export async function undrainWhenReady(
   { writeStderr }: ClientCommandContext,
   timeoutMs: number,
-  send: () => Promise<readonly Pick<AwaitedJson, 'name' | 'reason'>[] | undefined>,
+  send: (form: Form) => Promise<readonly Pick<AwaitedJson, 'name' | 'reason'>[] | undefined>,
 ): Promise<readonly string[]> {
-  const deadline = performance.now() + timeoutMs
+  const startedAt = performance.now()
+  const deadline = startedAt + timeoutMs
   const printed = new Set<string>()
   for (;;) {
-    const awaited = await send()
+    const heardWithinMs = String(Math.ceil(performance.now() - startedAt))
+    const awaited = await send({ ifReady: 'true', heardWithinMs })
     if (awaited === undefined)
       throw new CairnError('conflict', 'the drain has ended, but this server is too old for --wait')
     const lines = awaited.map(({ name, reason }) => sanitizeForTerminal(`${name}: ${reason}`))
@@ -44,6 +47,6 @@ export async function undrainWhenReady(
 
 export function notBackError(awaited: readonly string[], timeoutMs: number): CairnError {
   const problem = `not back after ${Math.round(timeoutMs / 1_000)} s: ${awaited.join('; ')}`
-  const advice = 'What is not back keeps its drain. To end that anyway, omit --wait.'
+  const advice = 'No drain was ended for what is not back. To end it anyway, omit --wait.'
   return new CairnError('conflict', `${problem}\n${advice}`)
 }

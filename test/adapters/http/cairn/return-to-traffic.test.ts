@@ -123,6 +123,17 @@ test.each(['enabled=false', 'weight=0'])('a host is not back after the hook %s',
   expect(await send(http, undrain)).toMatchObject({ awaited: [] })
 })
 
+test('without a check, a host is back only after a heartbeat', async () => {
+  await using http = new HttpFixture()
+  for (const ip of ['10.0.0.1', IP]) await register(http, `serviceName=web&ip=${ip}&port=80`)
+  await send(http, `POST hosts/drain?ip=${IP}`)
+  pass(http, 2_000)
+  const undrain = `DELETE hosts/drain?ip=${IP}&ifReady=true&heardWithinMs=1000`
+  expect(await send(http, undrain)).toMatchObject({ awaited: [{ name: 'web' }] })
+  await http.text(`PUT /nacos/v1/ns/instance/beat?${WHO}`)
+  expect(await send(http, undrain)).toMatchObject({ awaited: [] })
+})
+
 test('a host is back although an operator has disabled one of its instances', async () => {
   await using http = await start(false)
   await send(http, `POST instance/override?${WHO}&enabled=false`)

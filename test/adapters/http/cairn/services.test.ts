@@ -116,7 +116,8 @@ test('a client sees only the services that it may read', async () => {
   expect((await fixture.request(`GET /cairn/v1/service?serviceName=a-fine&${login}`)).status).toBe(
     403,
   )
-  const names = `services=["c-half","a-fine","c-absent"]`
+  const grouped = ['c-half', 'a-fine', 'c-absent'].map((name) => `DEFAULT_GROUP@@${name}`)
+  const names = `services=${JSON.stringify(grouped)}`
   expect(await fixture.json(`POST /cairn/v1/definitions/export?${login}`, names)).toMatchObject({
     definitions: [{ omitted: [] }, null, null],
   })

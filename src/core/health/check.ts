@@ -174,8 +174,10 @@ export function thresholdsOf({ checker, reportsRole }: HealthCheck): CheckThresh
 }
 
 /** Returns a health check's timeout in ms. */
-export function checkTimeoutMs({ checker }: HealthCheck): number {
-  return checker.timeoutMs ?? checkTypeOf(checker.type).timeoutMs ?? TIMEOUT_MS
+export function checkTimeoutMs({ checker, intervalMs = Infinity }: HealthCheck): number {
+  const quickMs = checkTypeOf(checker.type).timeoutMs
+  // A check that is still running when the next one is due makes that one lapse.
+  return checker.timeoutMs ?? (quickMs ? Math.min(quickMs, 0.8 * intervalMs) : TIMEOUT_MS)
 }
 
 /**

@@ -8,13 +8,13 @@ import { isTimeoutFailure } from '../registry/check-failures.ts'
 import type { Instance } from '../registry/instance.ts'
 import { FLAP_FAILURES, FLAP_WINDOW_MS } from '../registry/flapping.ts'
 import { healthChangeOf } from './check-streak.ts'
-import type { HealthCheck, ProbeResult } from './check.ts'
+import { checkTimeoutMs, type HealthCheck, type ProbeResult } from './check.ts'
 
 // The times from the start of a check to the start of the check that confirms its result.
 /** A closed port is no hiccup of the program. */
 const AFTER_REFUSAL_MS = 250
 const AFTER_SUCCESS_MS = 500
-/** Three other failures span 3.6 s, which outlasts a garbage collection or a paused machine. */
+/** Three timeouts span 3.6 s, which outlasts a garbage collection or a paused machine. */
 const AFTER_FAILURE_MS = 1_200
 
 export interface ConfirmationFacts {
@@ -35,7 +35,8 @@ export interface ConfirmationFacts {
  * - More results like this one would not change the health.
  * - A flapping instance has passed. It returns only after passing for a while, so that one that
  *   keeps crashing is mostly out, and does not change every few seconds.
- * - The server is short of CPU time, so that its own slowness may have caused a timeout.
+ * - A timeout may mean little: the server is short of CPU time, or the check's `timeout` ends
+ *   before TCP repeats a lost packet.
  */
 export function confirmationDelay(
   { outcome, error }: ProbeResult,
@@ -47,7 +48,8 @@ export function confirmationDelay(
   if (healthChangeOf(streak, instance, { rise: 1, fall: 1 }) === undefined) return undefined
   if (outcome === 'passed') return isFlapping(falls, now) ? undefined : AFTER_SUCCESS_MS
   if (error === 'refused') return AFTER_REFUSAL_MS
-  return isShortOfCpu && isTimeoutFailure(error) ? undefined : AFTER_FAILURE_MS
+  const isTimeoutDoubtful = isShortOfCpu || checkTimeoutMs(check) < AFTER_FAILURE_MS
+  return isTimeoutDoubtful && isTimeoutFailure(error) ? undefined : AFTER_FAILURE_MS
 }
 
 /** Adds a fall, and keeps only as many as show flapping. */

@@ -42,6 +42,10 @@ export interface ProbeTarget extends ScheduledProbe {
   skipped: number
   /** Number of consecutive checks that failed while those of another member passed. */
   overruled: number
+  /** True if the next check was moved forward to confirm a result. */
+  isConfirming: boolean
+  /** True if no peer has replied about the latest failure, as at the start of a partition. */
+  isUnwitnessed: boolean
   /** When this member's checks have lately made the instance unhealthy. */
   falls: readonly number[]
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
@@ -254,6 +258,8 @@ export class CheckTargets {
       wasSlow: false,
       skipped: 0,
       overruled: 0,
+      isConfirming: false,
+      isUnwitnessed: false,
       falls: NO_FALLS,
       dueAt: 0,
       slot: undefined,

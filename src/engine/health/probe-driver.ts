@@ -598,7 +598,9 @@ export class ProbeDriver implements Disposable {
     target.hasResolved ||= result.outcome !== 'untried'
     this.#opinions?.reply(target, result)
     if (target.isCancelled || isRepeat) return
-    const { ref, key, check } = target
+    const { ref, key, check, isConfirming } = target
+    target.isConfirming = false
+    target.isUnwitnessed &&= target.isUnreached
     const own = this.#judgeName(target, result)
     const logged = { ...own, at, tookMs: Math.round(now - startedAt) }
     const peers = target.isUnreached && check.reportsRole !== true ? this.#opinions : undefined
@@ -619,7 +621,9 @@ export class ProbeDriver implements Disposable {
         const tried = all.filter(({ outcome }) => outcome !== 'untried')
         const entry = { ...logged, ...agreed, ...(tried.length > 0 && { opinions: tried }) }
         if (startedAt >= target.countedAt) target.log.add(entry)
-        this.#count(target, result, agreed, startedAt)
+        // A member that may be cut off counts failures only at the steady pace.
+        target.isUnwitnessed = all.length === 1 && !peers.isAlone
+        if (!(isConfirming && target.isUnwitnessed)) this.#count(target, result, agreed, startedAt)
       })
     } else this.#count(target, own, own, startedAt)
   }
@@ -669,11 +673,12 @@ export class ProbeDriver implements Disposable {
     if ((isHealthy && result.outcome === 'passed') || target.startedAt > startedAt) return
     const { registry, clock, load } = this.#deps
     const instance = registry.find(ref, key)
-    if (instance === undefined || this.cutOff.excuses(startedAt)) return
+    if (instance === undefined || target.isUnwitnessed || this.cutOff.excuses(startedAt)) return
     const now = clock.now()
     const isShortOfCpu = load?.isShortOfCpu === true
     const delayMs = confirmationDelay(result, { check, instance, falls, isShortOfCpu, now })
     if (delayMs === undefined || startedAt + delayMs >= target.dueAt) return
+    target.isConfirming = true
     this.#schedule.addAt(target, Math.max(startedAt + delayMs, now), true)
     this.#arm()
   }

@@ -75,6 +75,11 @@ export class SecondOpinions implements Disposable {
     deps.queries.handle(TOPIC, (text, from) => this.#receive(text, from))
   }
 
+  /** True if no peer's opinion is awaited. */
+  get isAlone(): boolean {
+    return this.#deps.awaited().every((member) => member === this.#deps.queries.self)
+  }
+
   /**
    * Asks the peers to repeat a check. Calls `onDone` with the opinions, this member's first, once a
    * peer's check has passed, the awaited peers have replied, or the timeout has passed again.
@@ -89,8 +94,7 @@ export class SecondOpinions implements Disposable {
     onDone: Question['onDone'],
   ): void {
     const { clock, queries } = this.#deps
-    const isAlone = this.#deps.awaited().every((member) => member === queries.self)
-    const waitMs = isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
+    const waitMs = this.isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
     const question: Question = {
       opinions: new Map([[queries.self, { member: queries.self, outcome, error }]]),
       timer: afterRunning(clock, waitMs, () => this.#close(target, question)),
@@ -170,12 +174,15 @@ export class SecondOpinions implements Disposable {
 
   #onFinding(target: ProbeTarget, member: MemberName, finding: Finding): void {
     const opinion = { member, ...finding }
-    if (finding.outcome !== 'untried') {
+    const open = Array.from(this.#questions.get(target) ?? [])
+    if (finding.outcome !== 'passed' && open.length > 1) {
+      // One check of the peer must not stand for a whole streak, so the peer runs another.
+      this.#outboxOf(member).requests.push(instanceRecordKey(target.ref, target.key))
+    } else if (finding.outcome !== 'untried') {
       const latest = this.#latest.getOrInsertComputed(target, () => new Map())
       latest.set(member, { opinion, at: this.#deps.clock.now() })
     }
-    for (const question of this.#questions.get(target) ?? [])
-      this.#addOpinion(target, question, opinion)
+    for (const question of open) this.#addOpinion(target, question, opinion)
   }
 
   #addOpinion(target: ProbeTarget, question: Question, opinion: DatedOpinion['opinion']): void {

@@ -78,3 +78,11 @@ test('a server that is short of CPU time confirms a refusal, but no timeout', ()
   const delays = [REFUSED, LOST].map(({ finding }) => confirmationDelay(finding, facts))
   expect(delays).toEqual([250, undefined])
 })
+
+test('a timeout that ends before TCP repeats a packet is not confirmed', async () => {
+  expect(spanOf(await start({ type: 'http', timeout: '500ms' }), LOST)).toBeGreaterThan(4_000)
+})
+
+test('an interval of a second keeps its schedule while the instance hangs', async () => {
+  expect(spanOf(await start({ type: 'http', interval: '1s' }), LOST)).toBeLessThan(2_500)
+})

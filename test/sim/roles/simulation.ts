@@ -162,13 +162,14 @@ export class RoleSimulation {
   async start(
     metadata: Map<string, string> = new Map([['dns.route', 'role=primary']]),
     interval = '1s',
-  ): Promise<void> {
-    const { checker: check } = parseCheck({
+    checkJson: object = {
       type: this.isManaged ? 'patroni' : 'postgres',
       port: this.databases[0].instance.port,
       interval,
       max_lag: `${MAX_LAG_MS}ms`,
-    })
+    },
+  ): Promise<void> {
+    const { checker: check } = parseCheck(checkJson)
     const value = encodeServiceSettings({ ...DEFAULT_SETTINGS, metadata, check })
     this.#write({ key: serviceRecordKey(SERVICE), value })
     for (const database of this.databases) this.setRegistered(database, true)

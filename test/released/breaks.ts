@@ -251,7 +251,7 @@ export const BREAKS: readonly Break[] = [
   {
     upgradeStep: 'If a script runs `cairn instance add` for an address that accepts no TCP',
     // The command now returns after the first check, so the name already answers.
-    inputs: ['README.md, step 1'],
+    inputs: ['README.md, step 1', 'docs/dns/records.md, step 1'],
   },
   {
     upgradeStep: 'If a service file names a namespace that does not exist',

@@ -322,7 +322,7 @@ test.each([
   'grant robot admin',
   'revoke robot admin',
   'grant anonymous reader@x',
-  'allow reader@y z:*:* r',
+  'allow auditor z:*:* r',
 ])('role %s reports a change only once', async (line) => {
   expect(await json(`role ${line}`)).toMatchObject([{ changed: true }])
   expect(await json(`role ${line}`)).toMatchObject([{ changed: false }])

@@ -220,14 +220,21 @@ test('a deletion rejects an alias, and its dry run shows the risks', async () =>
   await cairn('record add cname.kept.example CNAME kept.nacos')
   await cairn('record add alias.kept.example ALIAS kept.nacos')
   await cairn('record add *.wild.kept.example CNAME kept.nacos')
-  for (const alias of ['cname', 'alias', 'any.wild']) {
+  await cairn('record add chain.kept.example CNAME alias.kept.example')
+  for (const alias of ['cname', 'alias', 'any.wild', 'chain']) {
     const { code, stdout, stderr } = await cairn(
       `service delete ${alias}.kept.example --accept-all`,
     )
     expect([code, stdout]).toEqual([2, ''])
-    expect(stderr).toContain(`cairn record delete ${alias}.kept.example\n`)
+    const type = alias === 'alias' ? 'ALIAS' : 'CNAME'
+    expect(stderr).toContain(`cairn record delete ${alias}.kept.example ${type}\n`)
     expect(stderr).toContain('cairn service delete kept\n')
   }
+  await cairn('record add alias.kept.example TXT neighbour')
+  expect(await cairn('record delete alias.kept.example ALIAS --accept-all')).toMatchObject({
+    code: 0,
+  })
+  expect((await cairn('record list alias.kept.example')).stdout).toContain('neighbour')
   expect((await cairn('service delete kept.nacos --dry-run')).stderr).not.toContain('leads to')
 
   const remove = 'instance delete last 127.0.0.10:0 --dry-run'

@@ -61,14 +61,17 @@ export async function deleteService(
 }
 
 /** An alias names a record, and only leads to a service. Either may be what the user means. */
-function describeAlias({ name, flags }: ServiceArgs, alias: string): string {
+function describeAlias(
+  { name, flags }: ServiceArgs,
+  alias: NonNullable<ServiceArgs['alias']>,
+): string {
   const scope = (['namespace', 'group'] as const)
     .map((flag) => [flag, flags.get(flag) ?? ''] as const)
     .filter(([flag, value]) => value !== '' && value !== DEFAULT_SCOPE[flag])
   const deleteTarget = formatCommand('service delete', [name], Object.fromEntries(scope))
   const lines = [
-    `cairn: ${alias} is an alias that leads to the service ${name}; nothing was deleted`,
-    `  To delete the alias:   ${formatCommand('record delete', [alias])}`,
+    `cairn: ${alias.name} is an alias that leads to the service ${name}; nothing was deleted`,
+    `  To delete the alias:   ${formatCommand('record delete', [alias.name, alias.type])}`,
     `  To delete the service: ${deleteTarget}`,
   ]
   return lines.map((line) => `${sanitizeForTerminal(line)}\n`).join('')

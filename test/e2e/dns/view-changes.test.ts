@@ -121,3 +121,27 @@ test('of all settings, only a view prevents the deletion of a namespace with ser
     'dns.namespace_networks refers to this namespace',
   )
 })
+
+test('why names the view that hides the target of a CNAME, but only to its readers', async () => {
+  await reload(`${ID} = "127.1.0.0/16"`)
+  await succeed('record', 'add', 'db.corp.example', 'CNAME', NAME, '--accept-all')
+  await succeed('record', 'add', 'gone.corp.example', 'CNAME', 'gone.nacos', '--accept-all')
+  const why = async (name: string, client: string): Promise<string> =>
+    (await cairn('why', name, '--client', client)).stdout
+  expect(await why('db.corp.example', LAB)).toContain('dns.namespace_networks restricts')
+  expect(await why('db.corp.example', OFFICE)).toContain('10.9.0.1')
+  expect(await why('gone.corp.example', LAB)).toContain("the alias's target does not exist")
+
+  const addUser = `${server.url}/cairn/v1/users?username=ops&password=first-of-ops`
+  await sendRequest(addUser, { method: 'POST' })
+  await sendRequest(addUser.replaceAll('ops', 'guest'), { method: 'POST' })
+  await succeed('role', 'grant', 'ops', 'admin')
+  const [key = ''] = /cairn_\S+/.exec(await succeed('key', 'add', 'guest')) ?? []
+  await succeed('auth', 'enable', '--yes')
+  const url = `${server.url}/cairn/v1/dns/explain?name=db.corp.example`
+  const text = await (
+    await sendRequest(url, { headers: { authorization: `Bearer ${key}` } })
+  ).text()
+  expect(text).toContain('NXDOMAIN')
+  expect(text).not.toContain('namespace_networks')
+})

@@ -4,7 +4,11 @@ import type { Explainer, Explanation, ExplainQuery } from '../../../core/dns/exp
 import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
 import { joinHints, withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
 import { followCnames } from '../../../core/dns/explain/follow-cnames.ts'
-import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
+import {
+  describeHiddenTarget,
+  suggestName,
+  type SuggestionDeps,
+} from '../../../core/dns/explain/name-suggestion.ts'
 import { EDE, TYPE } from '../../../core/dns/protocol.ts'
 import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
@@ -50,23 +54,19 @@ type Explain<Outcome = Explanation> = (
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
-  const { explainer, aliases, snapshot, settings, forwarding } = deps
+  const { snapshot, settings, forwarding } = deps
   const { dns } = settings
   const explainOne: Explain = (question, grant) => {
     const explanation = explainVisible(deps, question, grant)
     if (explanation.aliasTarget !== undefined) return explainAlias(explanation, grant)
+    const target = findMissingTarget(explanation)
+    if (target !== undefined) {
+      const hint = describeHiddenTarget(target, dns.zone, snapshot(), toSuggestionDeps(deps, grant))
+      return { ...explanation, hint: hint ?? explanation.hint }
+    }
     const isUnknownYet = explanation.location.kind === 'not_ready'
     if (!isUnexplained(explanation) && !isUnknownYet) return explanation
-    const miss = suggestName(question.name, dns.zone, snapshot(), {
-      aliases: aliases.labels,
-      nameOf: (ref) => aliases.nameOf(ref),
-      titleOf: deps.titleOf,
-      mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
-      isHidden: (namespace) => {
-        const view = deps.visibility.viewOf(namespace)
-        return view !== undefined && !explainer.views.includes(view)
-      },
-    })
+    const miss = suggestName(question.name, dns.zone, snapshot(), toSuggestionDeps(deps, grant))
     // The service may still appear, so a similar one is only mentioned.
     if (isUnknownYet) return { ...explanation, hint: joinHints(explanation.hint, miss ?? {}) }
     const isElsewhere = explanation.location.kind === 'elsewhere'
@@ -102,6 +102,29 @@ export function createExplainHandler(
       return addForwarded(deps, target, question, grant)
     })
   }
+}
+
+function toSuggestionDeps(
+  { aliases, titleOf, visibility, explainer }: ExplainDeps,
+  grant: Grant<ReadOwnAccount>,
+): SuggestionDeps {
+  return {
+    aliases: aliases.labels,
+    nameOf: (ref) => aliases.nameOf(ref),
+    titleOf,
+    mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
+    isHidden: (namespace) => {
+      const view = visibility.viewOf(namespace)
+      return view !== undefined && !explainer.views.includes(view)
+    },
+  }
+}
+
+/** Returns the target of the answer's last CNAME, if the client is told that it does not exist. */
+function findMissingTarget({ rcode, service, answers }: Explanation): string | undefined {
+  const last = answers.at(-1)
+  const isMissing = rcode === 'NXDOMAIN' && service === undefined && last?.type === TYPE.CNAME
+  return isMissing ? last.data : undefined
 }
 
 /** DNS does not reveal an ALIAS's target, so only readers of the record or the service see it. */

@@ -22,7 +22,7 @@ const ZONE_CHARS_PER_TYPO = 3
 
 const RESTRICTED_HINT = 'dns.namespace_networks restricts this namespace to other networks'
 
-interface SuggestionDeps {
+export interface SuggestionDeps {
   readonly aliases: LabelAliases
   /** Returns the DNS name to suggest for a service, without the zone. */
   readonly nameOf: (ref: ServiceRef) => string
@@ -62,13 +62,12 @@ export function suggestName(
   deps: SuggestionDeps,
 ): NameSuggestion | undefined {
   const { aliases, mayRead, isHidden } = deps
-  const absolute = `${name.toLowerCase().replace(/\.$/, '')}.`
-  const zone = zones.find((candidate) => absolute.endsWith(`.${candidate}`))
+  const { absolute, zone } = findZone(name, zones)
   if (zone === undefined) return suggestZone(absolute, zones)
   const queried = readName(absolute.slice(0, -zone.length - 1), aliases)
   if (queried === undefined) return undefined
   const hint = `no service ${queried.service} in ${queried.namespace} / ${queried.group}`
-  const id = [...namespaces.keys()].find((key) => key.toLowerCase() === queried.namespace)
+  const id = findId(namespaces, queried)
   const isReadable = mayRead(id ?? queried.namespace)
   if (isReadable && id !== undefined && isHidden(id))
     return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
@@ -95,6 +94,34 @@ export function suggestName(
   const advice = hasAlias || !isExtraLabel(queried.namespace) ? '' : ` To add the alias: ${command}`
   const cause = `DNS knows the namespace ${title} only by its ID or an alias`
   return { hint: `${cause}, ${question}${advice}`, suggestion }
+}
+
+/** Names the view that hides a CNAME's target, if the caller may read the target's namespace. */
+export function describeHiddenTarget(
+  target: string,
+  zones: readonly string[],
+  { namespaces }: Snapshot,
+  { aliases, mayRead, isHidden }: SuggestionDeps,
+): string | undefined {
+  const { absolute, zone } = findZone(target, zones)
+  if (zone === undefined) return undefined
+  const queried = readName(absolute.slice(0, -zone.length - 1), aliases)
+  const id = queried && findId(namespaces, queried)
+  if (id === undefined || !mayRead(id) || !isHidden(id)) return undefined
+  return `this client does not see the alias's target: ${RESTRICTED_HINT}`
+}
+
+/** Returns a name in lower case with a final dot, and the service zone that it lies in. */
+function findZone(
+  name: string,
+  zones: readonly string[],
+): { readonly absolute: string; readonly zone: string | undefined } {
+  const absolute = `${name.toLowerCase().replace(/\.$/, '')}.`
+  return { absolute, zone: zones.find((candidate) => absolute.endsWith(`.${candidate}`)) }
+}
+
+function findId(namespaces: Snapshot['namespaces'], queried: QueriedName): string | undefined {
+  return [...namespaces.keys()].find((key) => key.toLowerCase() === queried.namespace)
 }
 
 /** Returns undefined if `name`, which lacks the zone, cannot name a service. */

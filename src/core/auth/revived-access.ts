@@ -17,6 +17,32 @@ export function listRevivedAccess(
   })
 }
 
+/** Names the users and API keys that exist before a restore but not after it. */
+export function listDroppedAccess(
+  current: AccessRecords,
+  restored: AccessRecords,
+): readonly string[] {
+  return [...current.keys()].flatMap((key) => {
+    const before = findAccount(current, key)
+    if (before === undefined || before.name === ANONYMOUS) return []
+    const after = findAccount(restored, key)
+    const keys = listExtraKeys(before, after)
+    return after === undefined ? [`the user ${before.name}`, ...keys] : keys
+  })
+}
+
+function findAccount(records: AccessRecords, key: string): Account | undefined {
+  const entry = tryParse(() => readAuthEntry({ key, value: records.get(key) }))
+  return entry?.kind === 'account' ? entry.account : undefined
+}
+
+/** Names the API keys of an account that another version of it lacks. */
+function listExtraKeys({ name, keys }: Account, other: Account | undefined): readonly string[] {
+  return keys
+    .filter(({ id }) => other?.keys.some((key) => key.id === id) !== true)
+    .map(({ id }) => `the API key ${id} of ${name}`)
+}
+
 function compareEntries(before: AuthEntry | undefined, after: AuthEntry): readonly string[] {
   if (after.kind === 'role') return [`the backup's permissions of the role ${after.name}`]
   if (after.kind === 'signing')
@@ -33,9 +59,7 @@ function compareEntries(before: AuthEntry | undefined, after: AuthEntry): readon
 
 function compareAccounts(before: Account | undefined, after: Account): readonly string[] {
   const { name } = after
-  const keys = after.keys
-    .filter(({ id }) => before?.keys.some((key) => key.id === id) !== true)
-    .map(({ id }) => `the API key ${id} of ${name}`)
+  const keys = listExtraKeys(after, before)
   if (before === undefined) return [`the user ${name}`, ...keys]
   const roles = after.roles.filter((role) => !before.roles.includes(role))
   return [

@@ -85,14 +85,17 @@ test('a restore holds back what was taken away, also after many other changes', 
   await site.run('zone key delete dhcp', 'zone key set acme --types TXT --transfer=false')
   const after = await site.listAccess()
   await site.send(addUser('newcomer'))
-  await site.run('namespace add dev')
+  const newId = /cairn_([\da-f]+)_/.exec(await site.run('key add ops'))?.[1]
+  await site.run('namespace add dev', 'zone key add lan later')
   for (let i = 0; i < AUDIT_RECORDS_MAX; i++)
     await site.send(`PUT /nacos/v1/console/namespaces?namespace=dev&namespaceShowName=n${i}`)
 
   // The second restore needs the revocations that the first has kept.
-  for (const _ of ['first', 'second']) {
+  const added = ['  the user newcomer', `  the API key ${newId} of ops`, '  the zone key later']
+  for (const dropped of [added, []]) {
     const output = await site.restore('old.backup')
     expect(output.match(/^ {2}.*/gm)).toEqual([
+      ...dropped,
       `  the API key ${id} of apps`,
       '  the role reader@prod of apps',
       '  the user leaver',
@@ -102,7 +105,7 @@ test('a restore holds back what was taken away, also after many other changes', 
       '  the wider limits of the zone key acme',
       '  the zone key dhcp',
     ])
-    expect(output).toMatch(/--with-credentials.*\nrestored /)
+    expect(output).toMatch(/intruder.*--with-credentials.*revoke again.*\nrestored /)
     expect(await site.listAccess()).toEqual(after)
     expect(await site.canLogIn('ops', 'second-of-ops')).toBe(true)
     expect(await site.canLogIn('ops', 'first-of-ops')).toBe(false)

@@ -9,11 +9,15 @@ import {
 } from '../../../core/auth/storage-format.ts'
 import { HEAD_KEY, LOCK_KEY, ZONE_PREFIX } from '../../../core/dns/stored/storage-format.ts'
 import { KEY_PREFIX } from '../../../core/dns/stored/zone-keys.ts'
+import { parseNamespaceId } from '../../../core/registry/ids.ts'
+import type { NamedNamespace } from '../../../core/registry/namespace-keys.ts'
+import { NAMESPACE_PREFIX, readNamespace } from '../../../core/registry/namespaces.ts'
 import { SERVICE_PREFIX } from '../../../core/registry/storage-format.ts'
 import { PRIMARY_PREFIX } from '../../../core/roles/primary-record.ts'
 import { isFileLine } from '../../../core/store/backup-files.ts'
 import { parseBackupLine } from '../../../core/store/backup-lines.ts'
 import type { EntryChange } from '../../../core/store/write.ts'
+import { tryParse } from '../../../kernel/try-parse.ts'
 import { findDrainedHost } from './drained-hosts.ts'
 
 /** The parts of a backup from which a restore is planned, collected in one pass. */
@@ -29,6 +33,8 @@ export class BackupSummary {
   readonly revocations: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
   readonly drainedHosts: Map<string, string> = new Map()
+  /** The readable records of namespaces, by ID. */
+  readonly namespaces: Map<string, NamedNamespace> = new Map()
   /** The keys of the services. */
   readonly services: Set<string> = new Set()
 
@@ -49,7 +55,8 @@ export class BackupSummary {
     const host = value === undefined ? undefined : findDrainedHost(key, value)
     if (host === undefined) this.drainedHosts.delete(key)
     else this.drainedHosts.set(key, host)
-    if (value === undefined) {
+    if (key.startsWith(NAMESPACE_PREFIX)) this.#addNamespace({ key, value })
+    else if (value === undefined) {
       const parts = [this.access, this.audit, this.revocations, this.primaries, this.services]
       for (const part of [...parts, this.zones, this.zoneKeys]) part.delete(key)
     } else if (key.startsWith(ZONE_PREFIX) || key === HEAD_KEY) this.zones.set(key, value)
@@ -59,5 +66,13 @@ export class BackupSummary {
     else if (key.startsWith(REVOCATION_PREFIX)) this.revocations.set(key, value)
     else if (key.startsWith(PRIMARY_PREFIX)) this.primaries.set(key, value)
     else if (key.startsWith(SERVICE_PREFIX)) this.services.add(key)
+  }
+
+  #addNamespace({ key, value }: EntryChange): void {
+    const id = key.slice(NAMESPACE_PREFIX.length)
+    const info =
+      value === undefined ? undefined : tryParse(() => readNamespace(parseNamespaceId(id), value))
+    if (info === undefined) this.namespaces.delete(id)
+    else this.namespaces.set(id, info)
   }
 }

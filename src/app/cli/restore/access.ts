@@ -7,9 +7,9 @@ import {
 import { planHeldBackZoneKeys } from './held-back-zone-keys.ts'
 import { findLaterRevocations, hasSameOrigin } from '../../../core/auth/restore-audit.ts'
 import { planRestoredAccess } from '../../../core/auth/restore-guard.ts'
-import { listRevivedAccess } from '../../../core/auth/revived-access.ts'
+import { listDroppedAccess, listRevivedAccess } from '../../../core/auth/revived-access.ts'
 import { ADMINISTRATORS_KEY, readAdministrators } from '../../../core/auth/storage-format.ts'
-import { listRevivedKeys } from '../../../core/dns/stored/zone-keys.ts'
+import { listDroppedKeys, listRevivedKeys } from '../../../core/dns/stored/zone-keys.ts'
 import type { EntryChange } from '../../../core/store/write.ts'
 import { readAccessMode } from '../../server/access-mode.ts'
 import { hasOperatorKey } from '../../server/operator-key.ts'
@@ -22,7 +22,7 @@ export interface AccessPlan {
   /** Entries to write after those of the backup, so that they take precedence. */
   readonly changes: readonly EntryChange[]
   readonly requiresAuth: boolean
-  /** The lines to print before the restore. Empty if nothing is held back. */
+  /** The lines to print before the restore. Empty if nothing is held back or dropped. */
   readonly heldBack: readonly string[]
   /** The lines to print after the restore. */
   readonly notes: readonly string[]
@@ -46,15 +46,27 @@ export function planAccess(
         planHeldBackAccess({ current: current.access, backup: planned, revocations }),
         planHeldBackZoneKeys(current.zoneKeys, backup.zoneKeys, revocations),
       ]
+  const restoredAccess = withChanges(planned, access.changes)
+  const restoredKeys = withChanges(backup.zoneKeys, zoneKeys.changes)
   const revived = [
-    ...listRevivedAccess(current.access, withChanges(planned, access.changes)),
-    ...listRevivedKeys(current.zoneKeys, withChanges(backup.zoneKeys, zoneKeys.changes)),
+    ...listRevivedAccess(current.access, restoredAccess),
+    ...listRevivedKeys(current.zoneKeys, restoredKeys),
+  ]
+  const dropped = [
+    ...listDroppedAccess(current.access, restoredAccess),
+    ...listDroppedKeys(current.zoneKeys, restoredKeys),
   ]
   const { changes, subjects } = joinHeldBack([access, zoneKeys])
   return {
     changes: [...plan.changes, ...changes],
     requiresAuth: plan.requiresAuth,
-    heldBack: subjects.length === 0 ? [] : describeHeldBack(subjects, changes),
+    heldBack: [
+      ...(dropped.length === 0
+        ? []
+        : ['The restore drops these users and keys, which the backup lacks:']),
+      ...dropped.map(toListItem),
+      ...(subjects.length === 0 ? [] : describeHeldBack(subjects, changes)),
+    ],
     notes: [
       ...(plan.warning === undefined ? [] : [plan.warning]),
       ...(revived.length === 0 ? [] : ['The restore has brought back this access:']),
@@ -74,7 +86,8 @@ function describeHeldBack(
     'The restore holds back this access, which was taken away after the backup:',
     ...subjects.map(toListItem),
     ...(isNoneLeft ? ['No administrator is left. Add one with: cairn user add NAME --admin'] : []),
-    'To restore that access too, as you need to after a break-in, add --with-credentials.',
+    'If an intruder has deleted or changed these, add --with-credentials to restore them. ' +
+      'Then revoke again what you had revoked yourself, such as a stolen key.',
   ]
 }
 

@@ -29,6 +29,7 @@ import { DURABLE_DB_FILE } from '../../server/storage.ts'
 import { describeRestoredDrains } from '../backup/drained-hosts.ts'
 import { planRestoredPrimaries } from './primaries.ts'
 import { planAccess, type AccessPlan } from './access.ts'
+import { requireKeptViews, warnOfUnknownViews } from './views.ts'
 import { planRestoredDns } from '../backup/restored-zones.ts'
 import { backUpStoppedStore } from '../backup/stopped-store.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -127,6 +128,7 @@ export async function restoreBackup(
     skipSafetyBackup(error, args, print),
   )
   const current = saved?.current ?? new BackupSummary()
+  requireKeptViews(args.settings, { backup, current })
   const plan = planAccessOf(args, backup, current)
   for (const line of plan.heldBack) print(line)
   await confirm({ mayAsk: plan.heldBack.length > 0 }, args, 'Restore without that access?')
@@ -259,7 +261,9 @@ async function restoreKeepingAuth(
     print(`the settings in ${target} are not restored; see --with-settings`)
   }
   const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
-  for (const warning of [...primaries.warnings, ...drains, ...dns.warnings]) print(warning)
+  const views = warnOfUnknownViews(settings, { backup, current })
+  for (const warning of [...primaries.warnings, ...drains, ...dns.warnings, ...views])
+    print(warning)
   for (const line of plan.notes) print(line)
 }
 
@@ -287,6 +291,7 @@ async function restoreCluster(
     (error: unknown) => skipSafetyBackup(error, args, print),
   )
   const current = saved?.current ?? new BackupSummary()
+  requireKeptViews(args.settings, { backup, current })
   const plan = planAccessOf(args, backup, current)
   if (plan.heldBack.join() !== shown.join()) for (const line of plan.heldBack) print(line)
   await restoreKeepingAuth(args, { backup, current, plan }, print, async (restored) => {
@@ -296,7 +301,7 @@ async function restoreCluster(
   return saved?.path
 }
 
-/** Returns the lines about the access that a restore of the cluster would hold back now. */
+/** Returns the lines about the access that a restore of the cluster would hold back or drop now. */
 async function previewHeldBack(
   args: RestoreArgs,
   backup: BackupSummary,
@@ -307,6 +312,7 @@ async function previewHeldBack(
   const saved = await saveClusterData({ ...args, target }, client, ignore).catch(ignore)
   if (saved === undefined) return []
   rmSync(target, { force: true })
+  requireKeptViews(args.settings, { backup, current: saved.current })
   return planAccessOf(args, backup, saved.current).heldBack
 }
 

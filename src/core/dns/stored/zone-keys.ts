@@ -79,3 +79,15 @@ export function listRevivedKeys(
     return `the zone key ${name} for ${saved.zones.join(', ')}`
   })
 }
+
+/** Describes the keys that exist before a restore but not after it, or with another secret. */
+export function listDroppedKeys(
+  current: ReadonlyMap<string, string>,
+  restored: ReadonlyMap<string, string>,
+): readonly string[] {
+  return [...current].flatMap(([key, value]) => {
+    const [name, before] = tryParse(() => readZoneKey({ key, value })) ?? []
+    const [, after] = tryParse(() => readZoneKey({ key, value: restored.get(key) })) ?? []
+    return before === undefined || before.secret === after?.secret ? [] : `the zone key ${name}`
+  })
+}

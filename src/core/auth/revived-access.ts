@@ -26,8 +26,8 @@ export function listDroppedAccess(
     const before = findAccount(current, key)
     if (before === undefined || before.name === ANONYMOUS) return []
     const after = findAccount(restored, key)
-    const keys = listExtraKeys(before, after)
-    return after === undefined ? [`the user ${before.name}`, ...keys] : keys
+    const user = after === undefined ? [`the user ${before.name}`] : []
+    return user.concat(listExtraKeys(before, after))
   })
 }
 

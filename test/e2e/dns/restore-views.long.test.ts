@@ -45,7 +45,7 @@ async function expectRefusals(server: TestServer, command: string): Promise<void
   }
 }
 
-test('a restore refuses to take the name or alias that a view uses from its namespace', async () => {
+test('a restore refuses to take away a name or alias that a view uses', async () => {
   await using server = await TestServer.start()
   await backUpAndAddAlias(server)
   await server.stop()

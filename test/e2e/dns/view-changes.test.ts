@@ -122,12 +122,14 @@ test('of all settings, only a view prevents the deletion of a namespace with ser
   )
 })
 
+async function why(name: string, client: string): Promise<string> {
+  return (await cairn('why', name, '--client', client)).stdout
+}
+
 test('why names the view that hides the target of a CNAME, but only to its readers', async () => {
   await reload(`${ID} = "127.1.0.0/16"`)
   await succeed('record', 'add', 'db.corp.example', 'CNAME', NAME, '--accept-all')
   await succeed('record', 'add', 'gone.corp.example', 'CNAME', 'gone.nacos', '--accept-all')
-  const why = async (name: string, client: string): Promise<string> =>
-    (await cairn('why', name, '--client', client)).stdout
   expect(await why('db.corp.example', LAB)).toContain('dns.namespace_networks restricts')
   expect(await why('db.corp.example', OFFICE)).toContain('10.9.0.1')
   expect(await why('gone.corp.example', LAB)).toContain("the alias's target does not exist")

@@ -81,7 +81,7 @@ export function isTable(value: unknown): value is JsonObject {
 const HOST_NAME = /^[\w-]+(?:\.[\w-]+)*\.?$/
 
 /** Parses `HOST:PORT` or `[IPV6]:PORT`. */
-export function parseAddress(value: unknown): Pick<InstanceDefinition, 'ip' | 'port'> {
+function parseAddress(value: unknown): Pick<InstanceDefinition, 'ip' | 'port'> {
   const text = typeof value === 'string' ? value : ''
   if (text.includes('://')) throw invalid('DNS cannot return a URL; use "ADDRESS:PORT"')
   const { host = '', isBracketed = false, port = '' } = splitAddress(text) ?? {}

@@ -129,7 +129,7 @@ describe.skipIf(!HAS_CHROMIUM)('dialogs in two browsers (skipped without Chromiu
     const page = pages.ann
     await page.goto(`${url}/#/hosts/${ip}`)
     await page.getByRole('button', { name: 'Drain host' }).click()
-    await page.getByLabel('Keep offline after restarts').check()
+    await page.getByLabel('Keep the host drained when its applications restart').check()
     await submit(page.getByRole('dialog'))
     await page.getByText('2 instances drained.').waitFor()
     await page.getByText('All instances are').waitFor()

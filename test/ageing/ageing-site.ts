@@ -65,7 +65,9 @@ export class AgeingSite extends AsyncDisposableStack {
     const { url, folder } = this.serverAt(0)
     const key = readFileSync(join(folder, 'data/operator-key'), 'utf8').trim()
     const [query, body] =
-      typeof params === 'string' ? ['', params] : [new URLSearchParams(params).toString(), null]
+      typeof params === 'string'
+        ? ['acceptAll=true', params]
+        : [new URLSearchParams(params).toString(), null]
     const headers = {
       ...extraHeaders,
       authorization: `Bearer ${key}`,
@@ -86,16 +88,18 @@ export class AgeingSite extends AsyncDisposableStack {
     )
     for (const { creation, changes } of lives)
       await perform(this.send, [...creation, ...changes.flat()])
-    // Nobody ends these two rules, or deletes the service.
+    // Nobody ends the override, or deletes the service.
+    const host = { ip: `${mark}.test` }
     const job = { serviceName: `${mark}-job`, ip: this.#nextAddress(), port: '1' }
     await perform(this.send, [
       ['POST /nacos/v1/ns/instance', job],
       ['POST /cairn/v1/instance/override', { ...job, weight: '2', scope: 'address', for: '10s' }],
-      ['POST /cairn/v1/hosts/drain', { ip: `${mark}.test`, keep: 'true', allowEmpty: 'true' }],
+      ['POST /cairn/v1/hosts/drain', { ...host, allowEmpty: 'true' }],
     ])
     await this.#runClients(mark, clients)
     await this.pass(15)
     for (const { deletion } of lives) await perform(this.send, deletion)
+    await perform(this.send, [['DELETE /cairn/v1/hosts/drain', host]])
     await this.passUntilEmpty()
   }
 

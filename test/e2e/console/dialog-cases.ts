@@ -171,8 +171,7 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
   'drain-host': {
     route: `#/hosts/${HOST}`,
     open: press('Drain host'),
-    fill: (dialog, user) =>
-      dialog.getByLabel('Keep the host drained').setChecked(user === 'bob'),
+    fill: (dialog, user) => dialog.getByLabel('Keep the host drained').setChecked(user === 'bob'),
     stored: [`GET /cairn/v1/host?ip=${HOST}`, '"host-drain"', '"isKeptOffline":true'],
     isAudited: true,
   },

@@ -53,7 +53,9 @@ test('Nacos clients and a bridged Cairn follow the roles of a database', async (
   await using east = await TestServer.start({ flags })
   const api = new NacosApi(east.url)
   const names = { 'db-read': 'role=replica', taken: '*' }
-  const definition = { instances, check: { type: 'redis' }, route: 'role=primary', names }
+  // The client picks a database by its role, so it needs the whole list.
+  const policy = { route: 'role=primary', names, nacos_routing: false }
+  const definition = { instances, check: { type: 'redis' }, ...policy }
   const query = new URLSearchParams({ serviceName: 'db', definition: JSON.stringify(definition) })
   await api.call('PUT', `/cairn/v1/service/definition?${query.toString()}`)
   const folder = makeDirectory()

@@ -92,7 +92,7 @@ test('a client generated from the OpenAPI document compiles and gets typed resul
     3,
     'orders.nacos',
     true,
-    'draining',
+    'off',
     'undrained',
     '127.0.0.7',
     1,

@@ -121,6 +121,10 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   {
+    upgradeStep: 'Its response no longer has `keptUntil`',
+    responseFields: ['POST /cairn/v1/hosts/drain keptUntil'],
+  },
+  {
     upgradeStep: '| `cairn server --print-config` | `cairn settings` |',
     commands: ['--print-config'],
   },

@@ -27,7 +27,7 @@ async function isMarked({ dns: port }: TestServer): Promise<boolean> {
 
 /** The server can then be ended only by SIGKILL. */
 async function stall(server: TestServer): Promise<void> {
-  expect(await isMarked(server)).toBe(false)
+  await eventually(async () => expect(await isMarked(server)).toBe(false))
   process.kill(server.pid, 'SIGWINCH')
   await eventually(async () => expect(await isMarked(server)).toBe(true))
 }

@@ -242,7 +242,6 @@ export const BREAKS: readonly Break[] = [
         after: '[exit 3]',
       },
     ],
-    requests: ['DELETE /cairn/v1/zone?name=corp.example'],
   },
   {
     upgradeStep: 'If you run `cairn apply --owner` without `--prune`, check with `--dry-run`',

@@ -272,7 +272,7 @@ export function createEngine(
     settings.limits,
   )
   const distro = cluster?.distro
-  if (cluster !== undefined) probes.joinCluster(cluster.queries, () => cluster.membership.staying)
+  if (cluster !== undefined) probes.joinCluster(cluster.queries, cluster.membership)
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })

@@ -44,7 +44,7 @@ export interface ProbeTarget extends ScheduledProbe {
   overruled: number
   /** True if the next check was moved forward to confirm a result. */
   isConfirming: boolean
-  /** True if no peer has replied about the latest failure, as at the start of a partition. */
+  /** True if the peers have been silent since the latest failed check, as in a partition. */
   isUnwitnessed: boolean
   /** When this member's checks have lately made the instance unhealthy. */
   falls: readonly number[]

@@ -85,6 +85,12 @@ export interface ProbeOptions {
   readonly perSecondMax: number
 }
 
+interface ClusterMembership {
+  /** The members that are neither dead nor stopping. */
+  readonly staying: readonly MemberName[]
+  readonly majoritySilentMs: number
+}
+
 interface RunningCheck {
   readonly target: ProbeTarget
   readonly attempt: ProbeAttempt
@@ -164,6 +170,7 @@ export class ProbeDriver implements Disposable {
   readonly #options: ProbeOptions
   readonly #schedule: ProbeSchedule<ProbeTarget>
   readonly #queue = new CheckQueue<WaitingCheck>()
+  #membership: ClusterMembership | undefined
   readonly #listeners: ((event: CheckEvent) => void)[] = []
   /** The targets with a repeated check in the queue. */
   readonly #repeats = new Set<ProbeTarget>()
@@ -224,8 +231,10 @@ export class ProbeDriver implements Disposable {
   }
 
   /** Starts to exchange second opinions with the other members. */
-  joinCluster(queries: OpinionQueries, awaited: () => readonly MemberName[]): void {
+  joinCluster(queries: OpinionQueries, membership: ClusterMembership): void {
     const { cutOff, gaps } = this
+    const awaited = (): readonly MemberName[] => membership.staying
+    this.#membership = membership
     const deps = { ...this.#deps, queries, awaited, targets: this.#targets, cutOff, gaps }
     this.#opinions = new SecondOpinions({ ...deps, repeat: (target) => this.#repeat(target) })
   }
@@ -622,7 +631,8 @@ export class ProbeDriver implements Disposable {
         const entry = { ...logged, ...agreed, ...(tried.length > 0 && { opinions: tried }) }
         if (startedAt >= target.countedAt) target.log.add(entry)
         // A member that may be cut off counts failures only at the steady pace.
-        target.isUnwitnessed = all.length === 1 && !peers.isAlone
+        const silentMs = this.#membership?.majoritySilentMs ?? 0
+        target.isUnwitnessed = all.length === 1 && silentMs >= this.#deps.clock.now() - startedAt
         if (!(isConfirming && target.isUnwitnessed)) this.#count(target, result, agreed, startedAt)
       })
     } else this.#count(target, own, own, startedAt)

@@ -75,11 +75,6 @@ export class SecondOpinions implements Disposable {
     deps.queries.handle(TOPIC, (text, from) => this.#receive(text, from))
   }
 
-  /** True if no peer's opinion is awaited. */
-  get isAlone(): boolean {
-    return this.#deps.awaited().every((member) => member === this.#deps.queries.self)
-  }
-
   /**
    * Asks the peers to repeat a check. Calls `onDone` with the opinions, this member's first, once a
    * peer's check has passed, the awaited peers have replied, or the timeout has passed again.
@@ -94,7 +89,8 @@ export class SecondOpinions implements Disposable {
     onDone: Question['onDone'],
   ): void {
     const { clock, queries } = this.#deps
-    const waitMs = this.isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
+    const isAlone = this.#deps.awaited().every((member) => member === queries.self)
+    const waitMs = isAlone ? 0 : checkTimeoutMs(target.check) + ROUND_TRIP_MS
     const question: Question = {
       opinions: new Map([[queries.self, { member: queries.self, outcome, error }]]),
       timer: afterRunning(clock, waitMs, () => this.#close(target, question)),

@@ -299,7 +299,7 @@ test("a peer's requests for second opinions do not displace a member's own check
       handle: (_topic, receive) => void built.clock.every(millis(10), () => receive(request, peer)),
       notify: () => {},
     },
-    () => [self, peer],
+    { staying: [self, peer], majoritySilentMs: 0 },
   )
   built.clock.pass(25_000)
   expect(isHealthy(built)).toBe(false)

@@ -187,6 +187,11 @@ export class Naming {
     return isUsable(spec) ? register() : this.#deps.http.afterHandover(grant, key, register)
   }
 
+  /** Returns a new instance as its registration would store it on a drained host. */
+  withHostRule(grant: Grant<ReadService>, added: Instance): Instance {
+    return this.#deps.builder.inheritDrains(grant.action.service, withoutDrains(added))
+  }
+
   /** Throws if registering an instance now would exceed a limit. Changes nothing. */
   checkRegistration(grant: Grant<WriteService>, spec: InstanceSpec): void {
     const { builder, registry } = this.#deps

@@ -102,7 +102,9 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
       }
     },
     access: readsService,
-    async handle({ ref, isRemoval, options, ...change }, grant) {
+    async handle({ ref, isRemoval, options, ...intended }, grant) {
+      const added = intended.added?.map((one) => deps.naming.withHostRule(grant, one))
+      const change = { ...intended, added }
       const names = await deps.serviceDetails.impact(grant, { ...change, editSettings: undefined })
       if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
       // A new service leaves its name to the service that has it.

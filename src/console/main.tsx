@@ -6,6 +6,7 @@ import { disconnectedSince, startLiveUpdates, onLiveEvent } from './api/live.ts'
 import { adoptSession, loadMe, me, namespace, renewSession } from './api/me.ts'
 import { isSessionExpired } from './api/session.ts'
 import { currentRoute, updateRouteQuery } from './foundation/router.ts'
+import { installClickShield } from './components/click-shield.tsx'
 import { installFocusRecovery } from './shell/focus.ts'
 import { installScrollRestoration } from './shell/scroll-position.ts'
 import { installShortcuts } from './shell/shortcuts.ts'
@@ -57,5 +58,6 @@ for (const type of ['pointerdown', 'keydown', 'wheel']) {
 }
 installShortcuts()
 installFocusRecovery()
+installClickShield()
 installScrollRestoration()
 render(<ConsoleApp />, document.body)

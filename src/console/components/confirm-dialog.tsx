@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals'
-import { useEffect, useRef } from 'preact/hooks'
 import { Button } from './button.tsx'
+import { Modal } from './modal.tsx'
 import { WarningList } from './warning-list.tsx'
 import { shellTexts } from '../foundation/texts.ts'
 
@@ -75,14 +75,11 @@ export function waitDialog(question: Question, work: Promise<unknown>): Promise<
 }
 
 export function ConfirmDialogHost() {
-  const dialog = useRef<HTMLDialogElement>(null)
   const { value } = pending
-  useEffect(() => {
-    if (value !== undefined) dialog.current?.showModal()
-  }, [value])
   if (value === undefined) return null
   return (
-    <dialog ref={dialog} aria-labelledby="question" onClose={() => value.answer()}>
+    // Each question gets a new dialog, so that it begins with the focus on Cancel.
+    <Modal key={value} labelledBy="question" onClose={() => value.answer()}>
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
       {value.isWaiting && <progress aria-labelledby="question" />}
@@ -94,12 +91,10 @@ export function ConfirmDialogHost() {
             key={choice}
             variant="danger"
             text={choice}
-            // A refusal can take the place of the question that the first click has answered.
-            ignoresSecondClick
             onClick={() => value.answer(choice)}
           />
         ))}
       </div>
-    </dialog>
+    </Modal>
   )
 }

@@ -1,8 +1,9 @@
 import type { ComponentChildren, JSX } from 'preact'
-import { useEffect, useId, useRef, useState } from 'preact/hooks'
+import { useId, useRef, useState } from 'preact/hooks'
 import { userErrorMessage } from './error-toast.ts'
 import { shellTexts } from '../foundation/texts.ts'
 import { Button } from './button.tsx'
+import { Modal } from './modal.tsx'
 
 /** The values of a submitted form, by field name. */
 export type FormValues = Readonly<Record<string, string>>
@@ -32,7 +33,6 @@ export function FormDialog(props: Props) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [errorText, setErrorText] = useState('')
   const [isBusy, setBusy] = useState(false)
-  useEffect(() => dialog.current?.showModal(), [])
   const submit = async (form: HTMLFormElement): Promise<void> => {
     setBusy(true)
     setErrorText('')
@@ -45,7 +45,7 @@ export function FormDialog(props: Props) {
     }
   }
   return (
-    <dialog ref={dialog} data-name={name} aria-labelledby={id} onClose={onClose}>
+    <Modal dialogRef={dialog} name={name} labelledBy={id} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -70,7 +70,7 @@ export function FormDialog(props: Props) {
           </button>
         </div>
       </form>
-    </dialog>
+    </Modal>
   )
 }
 

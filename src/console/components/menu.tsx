@@ -1,10 +1,9 @@
 import type { ComponentChildren } from 'preact'
 import { useId, useRef } from 'preact/hooks'
+import { shieldLastClick } from './click-shield.tsx'
 import { Icon } from './icon.tsx'
 
 const GAP_PX = 4
-/** The longest interval between the two clicks of a double click. */
-const DOUBLE_CLICK_MS = 500
 
 interface Props {
   readonly label: string
@@ -46,9 +45,9 @@ export function Menu({ label, letter, children }: Props) {
         class="menu"
         popover="auto"
         onBeforeToggle={position}
-        onClick={({ currentTarget, detail }) => {
-          // Keyboard activation (`detail` 0) cannot hit an element under the menu.
-          if (detail > 0) blockClickThrough(currentTarget)
+        onClick={({ currentTarget }) => {
+          // A double click must not reach the element under the menu.
+          shieldLastClick()
           currentTarget.hidePopover()
         }}
       >
@@ -56,27 +55,4 @@ export function Menu({ label, letter, children }: Props) {
       </div>
     </>
   )
-}
-
-/**
- * Briefly blocks clicks in the area of a just-closed menu, so that a double click does not hit the
- * element below.
- */
-function blockClickThrough(menu: HTMLElement): void {
-  const { left, right, top, bottom } = menu.getBoundingClientRect()
-  const controller = new AbortController()
-  const stop = (event: MouseEvent): void => {
-    const { clientX: x, clientY: y, detail } = event
-    const isUnder = x >= left && x <= right && y >= top && y <= bottom
-    if (detail === 0 || menu.matches(':popover-open')) return
-    // After a click elsewhere, no further click belongs to the same double click.
-    if (!isUnder) return controller.abort()
-    event.preventDefault()
-    event.stopPropagation()
-  }
-  // Block `mousedown` too, which opens selects and focuses inputs before `click` fires.
-  for (const type of ['mousedown', 'click'] as const) {
-    addEventListener(type, stop, { capture: true, signal: controller.signal })
-  }
-  setTimeout(() => controller.abort(), DOUBLE_CLICK_MS)
 }

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import { shellTexts } from '../foundation/texts.ts'
 import { Button } from './button.tsx'
+import { Modal } from './modal.tsx'
 
 interface Props {
   readonly title: string
@@ -13,11 +14,10 @@ interface Props {
 export function SecretDialog({ title, onClose, children }: Props) {
   const texts = shellTexts()
   const dialog = useRef<HTMLDialogElement>(null)
-  useEffect(() => dialog.current?.showModal(), [])
   return (
-    <dialog
-      ref={dialog}
-      aria-labelledby="made-key"
+    <Modal
+      dialogRef={dialog}
+      labelledBy="made-key"
       onCancel={(event) => event.preventDefault()}
       onClose={onClose}
     >
@@ -27,6 +27,6 @@ export function SecretDialog({ title, onClose, children }: Props) {
       <div class="actions">
         <Button variant="main" text={texts.done} onClick={() => dialog.current?.close()} />
       </div>
-    </dialog>
+    </Modal>
   )
 }

@@ -9,6 +9,7 @@ import { number } from '../i18n.ts'
 import { currentRoute, linkTo, namespaceId } from '../foundation/router.ts'
 import { focusPage } from './focus.ts'
 import { isShortcutHelpOpen, ShortcutHelp } from './shortcut-help.tsx'
+import { ClickShield } from '../components/click-shield.tsx'
 import { ConfirmDialogHost } from '../components/confirm-dialog.tsx'
 import { shellTexts } from '../foundation/texts.ts'
 import { BulkJobProgress } from '../components/bulk-job.tsx'
@@ -82,6 +83,7 @@ export function Shell() {
       <Toaster />
       <BulkJobProgress />
       <ConfirmDialogHost />
+      <ClickShield />
       <ShortcutHelp />
     </>
   )

@@ -25,6 +25,8 @@ const FIND_OVERFLOW = `(async () => {
   const { clientWidth, scrollWidth } = document.documentElement
   const found = scrollWidth > clientWidth ? ['the page is ' + scrollWidth + ' px wide'] : []
   const visit = (element, limit) => {
+    // The invisible shield stays at the place of the last click while the window is resized.
+    if (element.matches('.click-shield')) return
     const { right, width } = element.getBoundingClientRect()
     const { overflowX, position } = getComputedStyle(element)
     const edge = position === 'fixed' ? clientWidth : limit

@@ -1,0 +1,43 @@
+import type { ComponentChildren, RefObject } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import { ClickShield, shieldLastClick } from './click-shield.tsx'
+
+interface Props {
+  /** The ID of the dialog's heading. */
+  readonly labelledBy: string
+  readonly name?: string
+  /** Receives the element, so that the parent can close it. */
+  readonly dialogRef?: RefObject<HTMLDialogElement | null>
+  /** Called when the user presses Escape. Preventing its default keeps the dialog open. */
+  readonly onCancel?: (event: Event) => void
+  readonly onClose: () => void
+  readonly children: ComponentChildren
+}
+
+/**
+ * A modal dialog that opens when it is mounted. A click confirms only what the user has read, so a
+ * double click neither reaches a dialog that has just opened, nor goes on after one of its actions.
+ */
+export function Modal({ labelledBy, name, dialogRef, onCancel, onClose, children }: Props) {
+  const ownRef = useRef<HTMLDialogElement>(null)
+  const dialog = dialogRef ?? ownRef
+  useEffect(() => {
+    shieldLastClick()
+    dialog.current?.showModal()
+  }, [])
+  return (
+    <dialog
+      ref={dialog}
+      data-name={name}
+      aria-labelledby={labelledBy}
+      onCancel={onCancel}
+      onClose={onClose}
+      onClickCapture={({ target }) => {
+        if (target instanceof Element && target.closest('.actions button')) shieldLastClick()
+      }}
+    >
+      {children}
+      <ClickShield />
+    </dialog>
+  )
+}

@@ -803,6 +803,14 @@ groups:
           summary: >-
             {{ $labels.instance }} could not start again with the files that are on its disk.
           runbook_url: docs/operations/alerts.md#cairnstartblocked
+      - alert: CairnCertificateRefused
+        expr: max by (job, instance) (cairn_server_problems{problem="certificate_refused"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} refuses a new certificate file, and still uses the previous one.
+          runbook_url: docs/operations/alerts.md#cairncertificaterefused
       - alert: CairnZonesUnreadable
         expr: max by (job, instance) (cairn_server_problems{problem="zones_unreadable"}) > 0
         for: 1m

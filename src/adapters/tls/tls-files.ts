@@ -8,6 +8,7 @@ import {
   type CertificateExpiries,
   type KeyPair,
 } from './pem-files.ts'
+import { findChainDefect, FORCE_LINE, type Chain } from './judge-chain.ts'
 import type { TlsIdentity } from './server-options.ts'
 import { MODERN_CIPHERS } from './required-tls.ts'
 
@@ -31,8 +32,8 @@ export interface TlsFilesOptions {
 }
 
 /**
- * Loads a TLS certificate and key from files and reloads them without a restart. An invalid
- * replacement is logged and ignored.
+ * Loads a TLS certificate and key from files and reloads them without a restart. A replacement
+ * that is invalid, or that clients would reject, is refused, and the previous pair stays in use.
  */
 export class TlsFiles {
   readonly #options: TlsFilesOptions
@@ -52,13 +53,18 @@ export class TlsFiles {
     this.#lastFingerprint = this.#fingerprint()
     this.#pair = readTlsFiles(options)
     this.#identity = createIdentity(this.#pair, options)
-    const { defect: message } = this.#pair
+    const message = this.#findDefect(this.#pair, [])
     if (message !== undefined)
       options.telemetry.event('warn', 'tls_certificate_invalid', { message })
   }
 
   get expiries(): CertificateExpiries {
     return { [`${this.#options.section}.tls_cert`]: chainExpiryTime(this.#pair) }
+  }
+
+  /** Why the files on disk are not in use. Undefined if they are in use. */
+  get refusal(): string | undefined {
+    return this.#refusal
   }
 
   get identity(): TlsIdentity {
@@ -92,7 +98,8 @@ export class TlsFiles {
     try {
       const pair = readTlsFiles(this.#options)
       if (pair.pem === this.#pair.pem && pair.key === this.#pair.key) return
-      if (pair.defect !== undefined) throw invalid(pair.defect)
+      const defect = this.#findDefect(pair, [this.#pair.certificates])
+      if (defect !== undefined) throw invalid(defect)
       this.#pair = pair
     } catch (error) {
       const message = (this.#refusal = errorMessage(error))
@@ -103,6 +110,13 @@ export class TlsFiles {
     const [{ subject, validTo }] = this.#pair.certificates
     telemetry.event('info', 'tls_certificate_changed', { subject, validTo })
     onChange(this.#identity)
+  }
+
+  #findDefect({ pem, certificates, defect }: KeyPair, inUse: readonly Chain[]): string | undefined {
+    if (defect !== undefined || pem.includes(FORCE_LINE)) return defect
+    const { section, cert } = this.#options
+    const chainDefect = findChainDefect(certificates, inUse, new Date())
+    return chainDefect && `${section}.tls_cert ${cert}: ${chainDefect}`
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { X509Certificate } from 'node:crypto'
 import type { EtcdTls } from '../../adapters/etcd/channel.ts'
+import { findChainDefect } from '../../adapters/tls/judge-chain.ts'
 import {
   expiryTime,
   readAuthorities,
@@ -35,6 +36,7 @@ export class ClusterCredentials {
   readonly #telemetry: Pick<Telemetry, 'event'>
   readonly #peerName: string | undefined
   #current: ClusterTls
+  #refusal: string | undefined
   #login: { readonly user: string; readonly password: string }
 
   /** Throws `invalid_argument` if a file is unusable. */
@@ -61,6 +63,11 @@ export class ClusterCredentials {
     return this.#current.expiries
   }
 
+  /** Why the last reload refused the certificate files. Undefined if it took them. */
+  get refusal(): string | undefined {
+    return this.#refusal
+  }
+
   get login(): { readonly user: string; readonly password: string } {
     return this.#login
   }
@@ -71,8 +78,10 @@ export class ClusterCredentials {
       const isChanged = JSON.stringify(next.tls) !== JSON.stringify(this.tls)
       if (isChanged && next.defect !== undefined) throw invalid(next.defect)
       this.#current = next
+      this.#refusal = undefined
     } catch (error) {
-      this.#telemetry.event('error', 'tls_certificate_refused', { message: errorMessage(error) })
+      this.#refusal = errorMessage(error)
+      this.#telemetry.event('error', 'tls_certificate_refused', { message: this.#refusal })
     }
     try {
       const { value: password, defect } = readEtcdPassword(cluster)
@@ -131,6 +140,9 @@ export function readClusterTls(paths: TlsPaths, peerName: string | undefined): C
       authorities.length === 0
         ? `cluster.cert ${paths.cert} is not signed by a CA in cluster.ca ${paths.ca}`
         : validityDefect(file('ca'), authorities)
+    // The other members have the CA file too, so its certificates complete the chain.
+    const chainDefect = findChainDefect([...pair.certificates, ...authorities], [], new Date())
+    defect ??= chainDefect && `cluster.cert ${paths.cert}: ${chainDefect}`
   }
   const expiries = {
     ...(pair && { 'cluster.cert': expiryTime(pair.certificates[0]) }),

@@ -9,7 +9,6 @@ import type { DnsWorkerData } from '../../adapters/dns/worker-data.ts'
 import { DnsWorkerPool } from '../../adapters/dns/worker-pool.ts'
 import type { ZoneInfo } from '../../adapters/http/dependencies.ts'
 import { TablePublisher } from '../../adapters/dns/table-publisher.ts'
-import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import type { TlsFiles } from '../../adapters/tls/tls-files.ts'
 import type { TransferThread } from '../../adapters/dns/transfer/transfer-thread.ts'
 import { ZoneFiles, type ZoneSource } from '../../adapters/dns/zone-files.ts'
@@ -292,8 +291,8 @@ export class DnsSubsystem {
     await Promise.all([this.#transfers?.stop(), this.callers.stop()])
   }
 
-  get certificateExpiries(): CertificateExpiries | undefined {
-    return this.#tls?.expiries
+  get tlsFiles(): Pick<TlsFiles, 'expiries' | 'refusal'> | undefined {
+    return this.#tls
   }
 
   /** The status of the zones loaded from zone files. */

@@ -1,4 +1,3 @@
-import type { CertificateExpiries } from '../../adapters/tls/pem-files.ts'
 import { TlsFiles, type TlsFilesOptions } from '../../adapters/tls/tls-files.ts'
 import { GRPC_TIMEOUTS } from '../../adapters/grpc/dependencies.ts'
 import { GrpcServer } from '../../adapters/grpc/server.ts'
@@ -94,8 +93,8 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     return files
   }
 
-  get certificateExpiries(): CertificateExpiries | undefined {
-    return this.#tls?.expiries
+  get tlsFiles(): Pick<TlsFiles, 'expiries' | 'refusal'> | undefined {
+    return this.#tls
   }
 
   get listening(): BoundAddresses | undefined {

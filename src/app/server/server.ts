@@ -501,9 +501,9 @@ function certificateExpiries(
   { shared }: Storage,
 ): CertificateExpiries {
   return {
-    ...http?.certificateExpiries,
-    ...grpc?.certificateExpiries,
-    ...dns?.certificateExpiries,
+    ...http?.tlsFiles?.expiries,
+    ...grpc?.tlsFiles?.expiries,
+    ...dns?.tlsFiles?.expiries,
     ...shared?.credentials.expiries,
   }
 }

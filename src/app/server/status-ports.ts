@@ -102,6 +102,10 @@ function createListenersPort(sources: StatusSources): StatusPorts['listeners'] {
     isOpenToNetwork: () => http().isOpenToNetwork,
     certificates: () =>
       readValidities(certificates(), storage.shared?.credentials.tls.cert, settings),
+    listRefusedCertificates: () =>
+      [http().tlsFiles, grpc().tlsFiles, dns.tlsFiles, storage.shared?.credentials].flatMap(
+        (files) => files?.refusal ?? [],
+      ),
     refusals: () => ({
       HTTP: admission.stats().refused,
       gRPC: grpc().read().refused,

@@ -37,7 +37,7 @@ export function* readLocalFaults(
   yield* findTrackingFaults(sources.listeners.readTrackedConnections())
   yield* readFailingJobs(sources, condition, socketError)
   yield* readAccessFaults(sources)
-  yield* storage.startFaults()
+  yield* readFileFaults(sources)
   for (const { member, addresses } of cluster.duplicates())
     yield serverFault('member_duplicated', member, addresses)
   yield* findCrashFaults(storage.crashes(), clock.wall())
@@ -117,4 +117,17 @@ function findBridgeFaults(bridge: BridgeFacts): readonly ServerFault[] {
   const [configError] = bridge.configErrors()
   const hasError = (namesError ?? serviceError ?? configError) !== undefined
   return hasError || closed.length + leftOut > 0 ? [serverFault('bridge_incomplete', name)] : []
+}
+
+/**
+ * Lists the faults of the files on disk. A certificate file that would stop the next start is
+ * refused too, but `start_blocked` already asks to correct it, so it gets no second problem.
+ */
+function* readFileFaults({ storage, listeners }: FaultSources): Iterable<ServerFault> {
+  const startFaults = storage.startFaults()
+  yield* startFaults
+  for (const cause of listeners.listRefusedCertificates()) {
+    if (!startFaults.some(({ detail }) => detail === cause))
+      yield serverFault('certificate_refused', '', cause)
+  }
 }

@@ -80,6 +80,8 @@ interface ListenersPort {
   readTrackedConnections(): TrackedConnections | undefined
   isOpenToNetwork(): boolean
   certificates(): MemberReport['certificates']
+  /** Says for each certificate file that the server does not use why it has refused the file. */
+  listRefusedCertificates(): readonly string[]
   /** Returns the refusals of each protocol as rows of a cause and a count, as in the metrics. */
   refusals(): Readonly<Record<string, Iterable<readonly (string | number)[]>>>
   /** Connects to the server's own TCP listeners, and describes the first that is unreachable. */

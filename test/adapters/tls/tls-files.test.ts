@@ -2,9 +2,10 @@ import { X509Certificate } from 'node:crypto'
 import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
+import { issueCertificate } from '../../../src/adapters/certificates/authority.ts'
 import { TlsFiles } from '../../../src/adapters/tls/tls-files.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
-import { BAD_RENEWALS, EXPIRED, GOOD, issue, writeFiles } from '../../support/tls-fixture.ts'
+import { BAD_RENEWALS, CA, EXPIRED, GOOD, issue, writeFiles } from '../../support/tls-fixture.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -37,6 +38,24 @@ test('an expired certificate is only a warning at startup, and can be replaced',
   files.reload()
   const expiry = new X509Certificate(GOOD.cert).validToDate.getTime() / 1_000
   expect(files.expiries).toEqual({ 'http.tls_cert': expiry })
+})
+
+const issueFor = (hosts: readonly string[], at: number) =>
+  issueCertificate(CA, { name: 'a', hosts }, new Date(at))
+
+test('a renewal that loses a name is refused until the certificate in use expires', async () => {
+  const old = await issueFor(['a.example', 'b.example'], Date.now() - 86_400_000)
+  const renewed = await issueFor(['a.example'], Date.now())
+  const { folder, files } = open(old)
+  vi.useFakeTimers()
+  files.start()
+  writeFiles(folder, renewed)
+  vi.advanceTimersByTime(5_000)
+  expect(files.refusal).toContain('lacks b.example')
+  vi.setSystemTime(new X509Certificate(old.cert).validToDate)
+  vi.advanceTimersByTime(5_000)
+  expect(files.refusal).toBeUndefined()
+  expect(files.identity).toMatchObject(renewed)
 })
 
 test('files with a byte order mark and CRLF are accepted', () => {

@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { issueCertificate } from '../../../src/adapters/certificates/authority.ts'
+import { TlsFiles } from '../../../src/adapters/tls/tls-files.ts'
 import { installCertificate } from '../../../src/app/cli/tls/install.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
@@ -126,11 +127,19 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
           -keyout $name.key -out $name \${ca:+-CA $ca -CAkey $ca.key} "$@"; }
       issue root ''; issue own ''; issue r10 root; issue r11 root
       issue old r10; issue new r10 -addext extendedKeyUsage=serverAuth; issue moved r11
+      issue direct root; issue foreign own
       issue client r10 -addext extendedKeyUsage=clientAuth
       openssl req -x509 -key r10.key -subj /CN=r10 |
         openssl x509 -CA root -CAkey root.key -days 0 -out expired`)
   })
   afterAll(() => folder.remove())
+
+  /** Loads the chain `old r10` as a running server does. */
+  function startServer(): TlsFiles {
+    run('cat old r10 > server.crt; cp old.key server.key')
+    const paths = { cert: pathOf('server.crt'), key: pathOf('server.key') }
+    return new TlsFiles({ section: 'http', ...paths, telemetry: { event() {} }, onChange() {} })
+  }
 
   /** Replaces the chain `old r10` with the output of a shell command. */
   function renew(command: string, key: string, isForced = false, port = 0): Promise<string> {
@@ -146,19 +155,34 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
     ['new', 'r11', 'lacks the intermediate "CN=r10"'],
     ['new', 'expired', '"CN=r10" is valid only'],
     ['client', 'r10', 'not for servers'],
-  ])('with %s %s needs --force', async (leaf, rest, error) => {
+    ['moved', '', 'issuer "CN=r11"'],
+    ['moved', 'r10', 'issuer "CN=r11"'],
+    ['foreign', '', 'issuer "CN=own"'],
+  ])('with %s %s needs --force, also for the server', async (leaf, rest, error) => {
+    const server = startServer()
     await expect(renew(`cat ${leaf} ${rest}`, `${leaf}.key`)).rejects.toThrow(error)
     run('cat old r10 | cmp - server.crt')
+    run(`cp chain server.crt; cp ${leaf}.key server.key`)
+    server.reload()
+    expect(server.refusal).toContain(error)
+    expect(server.identity.key).toBe(readFileSync(pathOf('old.key'), 'utf8'))
     expect(await renew(`cat ${leaf} ${rest}`, `${leaf}.key`, true)).toContain('Installed')
+    server.reload()
+    expect(server.refusal).toBeUndefined()
+    expect(server.identity.key).toBe(readFileSync(pathOf(`${leaf}.key`), 'utf8'))
   })
 
   test.each([
     ['new', 'r10 root', []],
     ['moved', 'r11', ['issuer has changed']],
-    ['moved', '', ['issuer has changed', 'lacks "CN=r11"']],
+    ['direct', '', ['issuer has changed', 'lacks "CN=root"']],
+    ['foreign', 'own', ['issuer has changed']],
     ['own', '', ['issuer has changed']],
   ])('with %s %s is installed', async (leaf, rest, warnings) => {
+    const server = startServer()
     const output = await renew(`cat ${leaf} ${rest}`, `${leaf}.key`)
+    server.reload()
+    expect(server.identity.key).toBe(readFileSync(pathOf(`${leaf}.key`), 'utf8'))
     expect(output.match(/warning.*/g) ?? []).toEqual(
       warnings.map((text) => expect.stringContaining(text)),
     )

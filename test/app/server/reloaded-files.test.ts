@@ -56,6 +56,10 @@ describe('cluster credentials', () => {
       ['error', 'tls_certificate_refused', { message: expect.stringMatching(cause) }],
     ])
     expect(credentials.tls).toEqual({ ...GOOD, ca: CA.cert })
+    expect(credentials.refusal).toMatch(cause)
+    writeFiles(folder, { ...GOOD, ca: CA.cert })
+    credentials.reload(settings.cluster)
+    expect(credentials.refusal).toBeUndefined()
   })
 
   test('an expired certificate warns at startup, and a reload can rotate the CA', async () => {

@@ -37,6 +37,10 @@ test('every listener keeps its certificate through failed renewals', async () =>
       }
     })
   }
+  await eventually(async () => {
+    const { stdout } = await runCairn(['status', `--server=${server.url}`])
+    for (const name of SECTIONS) expect(stdout).toContain(`${name}.tls_cert cert expired at`)
+  })
   const { serialNumber, validToDate } = new X509Certificate(GOOD.cert)
   const ports = [server.http, server.grpc, portIn(server.banner, 'tls')]
   expect(await Promise.all(ports.map(servedSerial))).toEqual(ports.map(() => serialNumber))

@@ -153,6 +153,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       readTrackedConnections: () => undefined,
       isOpenToNetwork: () => false,
       certificates: () => ({}),
+      listRefusedCertificates: () => [],
       refusals: () => ({}),
       findUnreachable: async () => undefined,
     },

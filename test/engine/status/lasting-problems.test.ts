@@ -176,6 +176,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   namespace_unmatched: { dns: { listNamespaceFaults: () => [serverFault('namespace_unmatched')] } },
   network_refused: { dns: { listRefusedNetworks: () => ['198.51.100.0/24'] } },
   start_blocked: { storage: { startFaults: () => [serverFault('start_blocked')] } },
+  certificate_refused: { listeners: { listRefusedCertificates: () => ['dns.tls_cert expired'] } },
   zones_unreadable: { storage: { startFaults: () => [serverFault('zones_unreadable')] } },
   config_unencrypted: { engine: { unencryptedConfigs: new Set(['prod/G/a']) } },
   instances_merged: { engine: { connections: { mergedBatches: { listServices: () => ['a'] } } } },

@@ -1,9 +1,16 @@
 import type { X509Certificate } from 'node:crypto'
 import { existsSync, statSync } from 'node:fs'
-import { isIP } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
 import { expandWildcards } from '../../../adapters/dns/local-addresses.ts'
 import { readFileSync } from '../../../adapters/files/owner-fs.ts'
+import {
+  covers,
+  findChainDefect,
+  findChainRisks,
+  FORCE_LINE,
+  listHosts,
+  type Chain,
+} from '../../../adapters/tls/judge-chain.ts'
 import { readAuthorities, readKeyPair } from '../../../adapters/tls/pem-files.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { PRIVATE_FILE_MODE, replaceFile, writeOwnedFile } from '../../owned-files.ts'
@@ -14,7 +21,6 @@ import { formatTomlString } from '../../settings/value-types.ts'
 import { warn } from '../changes.ts'
 import type { CommandContext } from '../command-types.ts'
 import { awaitCertificate } from './served-certificate.ts'
-import { findChainDefect, findChainRisks, type Chain } from './judge-chain.ts'
 
 /** Node spells out the zeros of a certificate's IPv6 addresses. */
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|[0:]+:1)$/
@@ -56,7 +62,7 @@ export async function installCertificate(
   const texts = planSettingEdits(file, 'tls.toml', Object.fromEntries(edits))
   writeOwnedFile(key, pair.key, PRIVATE_FILE_MODE)
   // The file of the chain may hold the key too.
-  writeOwnedFile(cert, pair.pem, PRIVATE_FILE_MODE)
+  writeOwnedFile(cert, isForced ? `${pair.pem}\n${FORCE_LINE}\n` : pair.pem, PRIVATE_FILE_MODE)
   context.write(`Installed ${cert} and ${key}, valid until ${leaf.validToDate.toISOString()}\n`)
   for (const [path, text] of texts) {
     if (existsSync(path)) replaceFile(path, text)
@@ -130,23 +136,4 @@ function checkReplacement(chain: Chain, installed: readonly Chain[]): void {
   const defect = findChainDefect(chain, installed, new Date())
   if (defect !== undefined)
     throw invalid(`${defect}. Nothing was changed. If all clients accept the file, add --force`)
-  const hosts = new Set(installed.flatMap(([leaf]) => listHosts(leaf)))
-  const lost = [...hosts].filter((host) => !covers(chain[0], host))
-  if (lost.length === 0) return
-  throw invalid(
-    `the certificate lacks ${lost.join(', ')}, which the installed certificate covers. ` +
-      'Nothing was changed. If no client connects that way, add --force',
-  )
-}
-
-function listHosts({ subjectAltName = '' }: X509Certificate): readonly string[] {
-  return subjectAltName
-    .split(', ')
-    .flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? [])
-}
-
-function covers(leaf: X509Certificate, host: string): boolean {
-  return (
-    (isIP(host) === 0 ? leaf.checkHost(host) : leaf.checkIP(host.replace(/%.*/, ''))) !== undefined
-  )
 }

@@ -230,6 +230,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '服务器仍使用已加载的内容运行，重启后将无法恢复。',
     '请勿重启。请更正该文件并确保服务用户可读（证书请用 cairn tls install），然后运行：',
   ],
+  certificate_refused: [
+    '{members} 拒绝了新的证书文件：{detail}',
+    '服务器继续使用之前的证书，直到该证书过期或服务器重启。',
+    '请勿重启，因为启动时会直接使用该文件。请更正该文件，然后运行：',
+  ],
   zones_unreadable: [
     '{members} 无法列出区域目录：{detail}',
     '未加载区域中的域名会被转发或拒绝。',

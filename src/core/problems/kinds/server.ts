@@ -31,6 +31,7 @@ export type ServerProblemCode =
   | 'tls_clients_refused'
   | 'sso_role_empty'
   | 'start_blocked'
+  | 'certificate_refused'
   | 'zones_unreadable'
   | 'config_unencrypted'
   | 'instances_merged'
@@ -295,6 +296,25 @@ export const SERVER_PROBLEMS: ProblemTable<
       advice: /\b(?:http|grpc)\.tls_/.test(detail)
         ? `Do not restart. On ${on}, run \`cairn tls install CERT KEY\`, and then`
         : `Do not restart. On ${on}, correct the file, let the server's user read it, and run`,
+      command: 'systemctl reload cairn',
+    }),
+  },
+  certificate_refused: {
+    label: 'A certificate file is refused',
+    severity: 'warning',
+    meaning:
+      'A new certificate file is invalid, or [clients would reject ' +
+      'it](../operations/tls.md#renew-a-certificate).',
+    effect: 'The previous certificate stays in use until it expires or the server restarts.',
+    alert: {
+      name: 'CairnCertificateRefused',
+      for: '5m',
+      severity: 'warning',
+      summary: '{instance} refuses a new certificate file, and still uses the previous one.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `A new certificate file is refused on ${on}: ${detail}`,
+      advice: `Do not restart: a start would use the file. On ${on}, correct it, and run`,
       command: 'systemctl reload cairn',
     }),
   },

@@ -16,9 +16,10 @@ test('every form dialog has a case in the test with two browsers', () => {
 })
 
 test('only dialogs that edit nothing bypass FormDialog', () => {
-  expect(COMPONENTS.filter((file) => /<dialog\b/.test(read(file)))).toEqual([
+  expect(COMPONENTS.filter((file) => /<(?:dialog|Modal)\b/.test(read(file)))).toEqual([
     'src/console/components/confirm-dialog.tsx',
     'src/console/components/form-dialog.tsx',
+    'src/console/components/modal.tsx',
     'src/console/components/secret-dialog.tsx',
     'src/console/pages/sign-in/sign-in-page.tsx',
     'src/console/shell/shortcut-help.tsx',

@@ -35,7 +35,8 @@ export interface PastChangeJson extends ChangeJson {
 /**
  * A change to an instance, service, config or cluster member, as sent in a `change` event of the
  * server-sent event stream `GET events?namespaceId=`. Above 10 changes per second, the server
- * aggregates them. If changes were missed, it sends a `lost` event.
+ * aggregates them. If changes were missed, it sends a `lost` event. A `state` event has the same
+ * fields, and reports a change that no list shows, such as a new cause of a failure.
  */
 export interface ChangeJson {
   /** The change's ID, present only in lists. */
@@ -52,7 +53,7 @@ export interface ChangeJson {
   readonly by: string | null
   /** The fields that an update of an instance or service changed. */
   readonly edits?: readonly FieldEdit[] | undefined
-  /** The error code of the last failed check of an unhealthy instance. Only in the history. */
+  /** The error code of the last failed check of an unhealthy instance. */
   readonly error?: string | undefined
 }
 

@@ -1,6 +1,6 @@
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { ClusterProblemJson } from './cluster.ts'
-import type { CanaryPartJson, NameStatusJson } from './services.ts'
+import type { CanaryPartJson, FailureJson, NameStatusJson } from './services.ts'
 
 export interface OverviewResponse {
   readonly services: number
@@ -66,8 +66,14 @@ export interface ProblemJson extends Partial<NameStatusJson> {
   readonly count: number
   /** How many of a service's unhealthy instances are pending. Absent if none is. */
   readonly pending?: number | undefined
+  /** The first five of a service's unhealthy instances. Absent if it has none. */
+  readonly failing?: readonly FailingInstanceJson[] | undefined
   readonly of: number
   readonly since: string | null
+}
+export interface FailingInstanceJson extends FailureJson {
+  readonly ip: string
+  readonly port: number
 }
 
 export interface TopNamesResponse {

@@ -107,16 +107,28 @@ export type AddressOverrideJson = Pick<InstanceJson, 'ip' | 'port' | 'cluster'> 
   Omit<OverrideJson, 'scope' | 'client'>
 /** Summary state of an instance: `well` means healthy and `off` means disabled or zero weight. */
 export type InstanceStateCode = 'well' | 'unhealthy' | 'draining' | 'off'
-/** Reason codes for an instance's state, which the console translates. */
-export type StateReason =
+/** Why an instance is unhealthy. */
+export type FailureReason =
   | 'silent' // missed heartbeats, or its connection closed
   | 'failed_check' // the health check fails; `error` has the message
   | 'pending' // no health check has passed yet; `error` has the last failure, if any
   | 'told_unhealthy' // marked unhealthy by its client or an operator
+/** Reason codes for an instance's state, which the console translates. */
+export type StateReason =
+  | FailureReason
   | 'draining'
   | 'safe_to_stop'
   | 'switched_off'
   | 'weight_zero'
+export interface FailureJson {
+  readonly reason: FailureReason
+  /** The error code of the last failed check, such as `refused`. */
+  readonly error?: string | undefined
+  /** The check's timeout in ms. Present only if `error` is `no_answer` or `timeout`. */
+  readonly waitedMs?: number | undefined
+  /** When the instance became unhealthy. */
+  readonly since: string
+}
 export interface InstanceJson {
   readonly ip: string
   readonly port: number
@@ -127,6 +139,8 @@ export interface InstanceJson {
   readonly metadata: Readonly<Record<string, string>>
   readonly state: InstanceStateCode
   readonly reason: StateReason | null
+  /** Present if the instance is unhealthy, even if its `state` is `draining` or `off`. */
+  readonly failure?: FailureJson | undefined
   /** Present if the state is `off` because a drain also covers Nacos clients. */
   readonly isDrained?: true | undefined
   /** Present if the instance is drained with its host, even if it is also disabled. */

@@ -80,11 +80,13 @@ export class ReconnectingEventStream {
       if (source.readyState === EventSource.CLOSED) this.#listener.onRefused()
     })
     source.addEventListener('rest', (event) => this.#recordEvent(event))
-    source.addEventListener('change', (event) => {
-      this.#recordEvent(event)
-      const change: ChangeJson = JSON.parse(String(event.data))
-      this.#listener.onEvent(change)
-    })
+    for (const type of ['change', 'state']) {
+      source.addEventListener(type, (event) => {
+        this.#recordEvent(event)
+        const change: ChangeJson = JSON.parse(String(event.data))
+        this.#listener.onEvent(change)
+      })
+    }
     source.addEventListener('lost', (event) => {
       // As the first event, `lost` means that the server cannot resume from the last event ID.
       const update = this.#isFirstEvent ? 'back' : 'much'

@@ -179,6 +179,7 @@ type CheckParam =
   | 'check'
   | 'dryRun'
   | 'create'
+  | 'addresses'
   | 'files'
   | 'secret'
   | 'pending'
@@ -275,6 +276,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   expected: 32_768,
   dryRun: SHORT,
   create: SHORT,
+  addresses: 8_192,
   definition: BY_SETTING,
   acceptAll: SHORT,
   safe: SHORT,

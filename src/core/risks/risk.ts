@@ -39,6 +39,8 @@ export interface Risk {
   readonly clients?: number | undefined
   /** For `name_in_use`, the client that asked last. Only administrators get it. */
   readonly lastClient?: string | undefined
+  /** For `name_in_use`, up to ten services that run on the clients. Only for administrators. */
+  readonly callingServices?: readonly string[] | undefined
   /** For `has_subscribers`, some of the Nacos clients, such as `10.0.0.9 (gateway)`. */
   readonly subscribers?: readonly string[] | undefined
   /** True if the server refuses the change until the caller accepts this name. */

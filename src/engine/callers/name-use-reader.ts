@@ -39,6 +39,9 @@ import {
 
 /** The number of services in the label of an address. */
 const SERVICES_MAX = 5
+/** The calling services of a name are the first ten that run on its latest 100 clients. */
+const CALLING_SERVICES_MAX = 10
+const SEARCHED_CLIENTS_MAX = 100
 
 export interface NameUses {
   /** In the order of the names. */
@@ -100,6 +103,7 @@ export class NameUseReader {
         lastAskedAt,
         clientCount: clients.length,
         latestClient: maySee && clients[0] ? this.describeCaller(...clients[0]) : undefined,
+        callingServices: maySee ? this.#listCallingServices(clients) : [],
       }
     }
     const uses = await runSliced(clock, mapInSteps(names, describe))
@@ -166,6 +170,14 @@ export class NameUseReader {
     const hostName = findSet(sets, TYPE.PTR)?.values[0]?.replace(/\.$/, '')
     const services = zoneTable?.listServicesAt(address, SERVICES_MAX) ?? []
     return { address, lastAskedAt, hostName, services }
+  }
+
+  #listCallingServices(clients: MergedRows['clients']): readonly string[] {
+    const names = clients
+      .slice(0, SEARCHED_CLIENTS_MAX)
+      .flatMap(([address]) => this.#deps.zoneTable?.listServicesAt(address, SERVICES_MAX) ?? [])
+      .map(({ name }) => name)
+    return [...new Set(names)].slice(0, CALLING_SERVICES_MAX)
   }
 }
 

@@ -25,6 +25,7 @@ import type { HostDrainOutcome, HostDrainRequest, HostDrains } from '../drains/h
 import { tryAssessing, type Guard } from '../guard/guard.ts'
 import { throwIfRefused } from '../../core/risks/refusal.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
+import type { InstanceSpec } from '../naming/instance-builder.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { Change, Released, ReleaseRequest, Releases } from '../releases/releases.ts'
 import type { Forecast } from '../releases/service-plan.ts'
@@ -84,8 +85,12 @@ export class GuardedChanges {
     return toPolicyEdit(this.#deps.naming, edit)
   }
 
-  ofServiceCreation(grant: Grant<WriteService>, edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
-    return toServiceCreation(this.#deps.naming, grant, edit)
+  ofServiceCreation(
+    grant: Grant<WriteService>,
+    edit: PolicyEdit,
+    instances: readonly InstanceSpec[],
+  ): ServiceEdit<PolicyOutcome> {
+    return toServiceCreation(this.#deps.naming, grant, edit, instances)
   }
 
   /** Edits a service. A check that it changes, or an instance that it returns, is tried first. */

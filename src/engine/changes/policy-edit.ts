@@ -13,6 +13,7 @@ import { rejectNewNegation } from '../../core/routing/selector-warnings.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
+import { forecastInstance, type InstanceSpec } from '../naming/instance-builder.ts'
 import { rejectInvalid } from '../naming/metadata-edits.ts'
 import type { Naming } from '../naming/naming.ts'
 import type { CheckRequest } from '../naming/service-admin.ts'
@@ -52,23 +53,25 @@ export function toPolicyEdit(naming: Naming, edit: PolicyEdit): ServiceEdit<Poli
   }
 }
 
-/** Creates a service with its policy in one write. */
+/** Creates a service with its policy and its instances in one write. */
 export function toServiceCreation(
   naming: Naming,
   requester: Grant<WriteService>,
   edit: PolicyEdit,
+  specs: readonly InstanceSpec[],
 ): ServiceEdit<PolicyOutcome> {
   return {
     password: passwordOf(edit.check?.input?.checker),
     intend(service) {
       // Otherwise the check would be tried on the instances of somebody else's service.
       if (naming.find(requester) !== undefined) throw serviceExists(service.ref)
-      return { editSettings: () => editPolicy(service, edit).settings }
+      const added = specs.map(forecastInstance)
+      return { added, editSettings: () => editPolicy(service, edit).settings }
     },
     async write(grant) {
       const ref = grant.action.service
       const outcome = editPolicy(emptyService(ref), edit)
-      if ((await naming.services.createService(grant, outcome.settings)) === 'exists')
+      if ((await naming.services.createWithInstances(grant, outcome.settings, specs)) === 'exists')
         throw serviceExists(ref)
       return { ...outcome, isChanged: true }
     },

@@ -20,6 +20,8 @@ export class ChangeRing {
   readonly #ports = new Uint16Array(CAPACITY)
   readonly #authors = columnOf<string | undefined>(undefined)
   readonly #edits = columnOf<RecentChange['edits']>(undefined)
+  readonly #errors = columnOf<string | undefined>(undefined)
+  readonly #unlisted = new Uint8Array(CAPACITY)
   #next = 0
 
   /** The sequence number of the next change. */
@@ -33,7 +35,7 @@ export class ChangeRing {
   }
 
   add(
-    kind: Pick<RecentChange, 'subject' | 'what' | 'at' | 'edits'>,
+    kind: Pick<RecentChange, 'subject' | 'what' | 'at' | 'edits' | 'error' | 'isUnlisted'>,
     names: Names,
     instance: Instance,
     by: string | undefined,
@@ -47,6 +49,8 @@ export class ChangeRing {
     this.#ports[slot] = instance?.port ?? 0
     this.#authors[slot] = by
     this.#edits[slot] = kind.edits
+    this.#errors[slot] = kind.error
+    this.#unlisted[slot] = kind.isUnlisted === true ? 1 : 0
   }
 
   /** Returns the change with this sequence number, or undefined if it is not in the buffer. */
@@ -63,7 +67,9 @@ export class ChangeRing {
     const instance = ip === '' ? undefined : { ip, port }
     const by = this.#authors[slot]
     const edits = this.#edits[slot]
-    return { at, subject, what, namespace, group, name, instance, by, edits }
+    const error = this.#errors[slot]
+    const isUnlisted = this.#unlisted[slot] === 1 || undefined
+    return { at, subject, what, namespace, group, name, instance, by, edits, error, isUnlisted }
   }
 }
 

@@ -22,7 +22,7 @@ const LEVELS: readonly ((change: RecentChange) => GroupKey)[] = [
 /**
  * Merges similar changes into at most `max` summaries, grouping as finely as possible. Changes with
  * different subjects (instance, service, config, member) are never merged, even if that exceeds
- * `max`.
+ * `max`. Neither are listed and unlisted changes.
  */
 export function summarizeChanges(
   changes: readonly RecentChange[],
@@ -43,13 +43,14 @@ function groupChanges(
   const summaries = new Map<string, ChangeSummary>()
   for (const change of changes) {
     const { what, group, name } = level(change)
-    const key = `${change.subject}\n${what}\n${group}\n${name}`
+    const key = `${change.subject}\n${change.isUnlisted}\n${what}\n${group}\n${name}`
     const summary = summaries.get(key)
     const isFirst = summary === undefined
     const instance = isFirst ? change.instance : undefined
     const by = isFirst || summary.change.by === change.by ? change.by : undefined
     const edits = isFirst ? change.edits : undefined
-    const shared = { ...change, what, group, name, instance, by, edits }
+    const error = isFirst ? change.error : undefined
+    const shared = { ...change, what, group, name, instance, by, edits, error }
     summaries.set(key, { change: shared, count: 1 + (summary?.count ?? 0) })
   }
   return [...summaries.values()]

@@ -1,6 +1,7 @@
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { ChangeSubject, ChangeType, FieldEdit } from '../../core/history/change-types.ts'
 import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
+import type { NameStatus, StatusReason } from '../../core/routing/status-reasons.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import { instanceStateOf } from '../name-status/instance-state.ts'
@@ -25,6 +26,13 @@ export interface RecentChange {
   readonly by: string | undefined
   /** The fields that an update changed. */
   readonly edits?: readonly FieldEdit[] | undefined
+  /** The error code of the last failed check, if the instance is unhealthy after the change. */
+  readonly error?: string | undefined
+  /**
+   * Set if the change is no event for a reader of the feed, but alters what a page shows. Streams
+   * report such a change, so that open pages stay current, and lists omit it.
+   */
+  readonly isUnlisted?: boolean | undefined
 }
 
 /**
@@ -65,6 +73,31 @@ export function classifyChange(change: AppliedChange): ChangeType | undefined {
         : classifyUpdate(before, after, REQUESTED_REASONS.has(reason))
     }
   }
+}
+
+/**
+ * Returns true if a change that `classifyChange` does not show still alters an instance's state:
+ * its drain has taken it out of DNS, or its check now fails for another reason.
+ */
+export function altersState(change: AppliedChange): boolean {
+  if (change.kind !== 'instance_put' || change.reason === 'restored') return false
+  return change.reason === 'drained' || change.before?.failure !== change.after.failure
+}
+
+/** The reasons for a status that describe the checks themselves, and come without any change. */
+const REASONS_OF_CHECKS: ReadonlySet<StatusReason> = new Set([
+  'checks_late',
+  'unchecked',
+  'checks_cut_off',
+])
+
+/** Returns true if a service's checks have begun or ceased to run late, or not to run. */
+export function altersChecks(before: readonly NameStatus[], after: readonly NameStatus[]): boolean {
+  return describeChecks(before) !== describeChecks(after)
+}
+
+function describeChecks([own]: readonly NameStatus[]): string {
+  return own?.reasons.filter((reason) => REASONS_OF_CHECKS.has(reason)).join() ?? ''
 }
 
 function classifyUpdate(

@@ -17,7 +17,13 @@ import { authorOf, type StoreClient } from '../store/store-client.ts'
 import type { EngineClock } from '../ports.ts'
 import { entryKeyOf } from '../registry/registry-entries.ts'
 import { ChangeRing } from './change-ring.ts'
-import { maySeeChange, classifyChange, type RecentChange } from './recent-change.ts'
+import {
+  altersChecks,
+  altersState,
+  maySeeChange,
+  classifyChange,
+  type RecentChange,
+} from './recent-change.ts'
 import type { HistoryWriter } from './history-writer.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { onOutageEdits } from './outage-edits.ts'
@@ -74,6 +80,9 @@ export class RecentChangeLog {
     deps.registry.onRoles(({ ref }) => this.#onRoles(ref))
     deps.primaries.onPrimaryChange((change) => this.#onPrimaryChange(change))
     onOutageEdits(deps.nameStatuses, (ref, edits) => this.#onOutageEdits(ref, edits))
+    deps.nameStatuses.onChange((ref, before) => {
+      if (altersChecks(before, deps.nameStatuses.statusesOf(ref))) this.#addUnlisted(ref)
+    })
     deps.configs.onChange((ref, config, before) => this.#onConfigChange(ref, config, before))
   }
 
@@ -125,7 +134,8 @@ export class RecentChangeLog {
     const end = before === '' ? this.next : (this.parseCursor(before) ?? 0)
     for (let sequence = end - 1; sequence >= this.first && entries.length < limit; sequence--) {
       const change = this.at(sequence)
-      if (change === undefined || !matches(change) || !maySeeChange(grant, change)) continue
+      if (change === undefined || change.isUnlisted === true) continue
+      if (!matches(change) || !maySeeChange(grant, change)) continue
       entries.push([this.toCursor(sequence), change])
     }
     return entries
@@ -160,6 +170,7 @@ export class RecentChangeLog {
       if (action === undefined) {
         this.#deps.historyWriter?.onChange(change, undefined, undefined)
         this.#deps.notifier?.onRegistryChange(change, undefined)
+        if (altersState(change)) this.#addUnlisted(ref)
         continue
       }
       const isAboutService = change.kind === 'service_put' || change.kind === 'service_removed'
@@ -170,7 +181,7 @@ export class RecentChangeLog {
       const edits = editsOf(change)
       this.#deps.historyWriter?.onChange(change, action, actor, edits)
       this.#deps.notifier?.onRegistryChange(change, by)
-      this.#add({ subject, what: action, edits }, ref, instance, actor)
+      this.#add({ subject, what: action, edits, error: instance?.failure }, ref, instance, actor)
     }
   }
 
@@ -210,13 +221,20 @@ export class RecentChangeLog {
     return instance !== undefined && isSameHost(by ?? '', instance.ip) ? undefined : by
   }
 
+  /** Tells the open pages that the state of a service's instances has changed. */
+  #addUnlisted(ref: ServiceRef): void {
+    this.#add({ subject: 'instance', what: 'changed', isUnlisted: true }, ref)
+  }
+
   #add(
-    { subject, what, edits }: Pick<RecentChange, 'subject' | 'what' | 'edits'>,
+    kind: Pick<RecentChange, 'subject' | 'what' | 'edits' | 'error' | 'isUnlisted'>,
     names: Pick<RecentChange, 'namespace' | 'group' | 'name'>,
     instance?: RecentChange['instance'],
     by?: string,
   ): void {
-    this.#ring.add({ subject, what, edits, at: this.#deps.clock.wall() }, names, instance, by)
+    const { subject, what, edits, error, isUnlisted } = kind
+    const at = this.#deps.clock.wall()
+    this.#ring.add({ subject, what, edits, error, isUnlisted, at }, names, instance, by)
     this.onAdded()
   }
 }

@@ -1,4 +1,4 @@
-import type { InstanceStateCode, StateReason } from '../../api/services.ts'
+import type { FailureReason, InstanceStateCode, StateReason } from '../../api/services.ts'
 import { instanceStatusOf, INSTANCE_STATUS } from '../../core/routing/instance-status.ts'
 import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
 
@@ -21,6 +21,11 @@ export function stateReasonOf(instance: Instance, wall: number): StateReason | u
   if (state === 'draining') {
     return wall >= (instance.drain?.clearAt ?? 0) ? 'safe_to_stop' : 'draining'
   }
+  return failureReasonOf(instance)
+}
+
+/** Returns why an unhealthy instance is unhealthy. */
+export function failureReasonOf(instance: Instance): FailureReason {
   if (instance.pending === true) return 'pending'
   if (instance.down === 'checks') return 'failed_check'
   const isSilent = instance.down === undefined && leaseKindOf(instance) !== 'permanent'

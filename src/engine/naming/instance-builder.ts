@@ -1,3 +1,4 @@
+import { millis } from '../../kernel/brand.ts'
 import { NO_END } from '../../core/registry/host-rules.ts'
 import { isSplitWeight } from '../../core/routing/routed-list.ts'
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
@@ -69,6 +70,12 @@ export function withHome(
 
 export function keyOfSpec({ kind, ip, port, cluster }: InstanceSpec): InstanceKey {
   return instanceKey(kind, ip, port, cluster)
+}
+
+/** Returns the instance that a registration would add, for the guard to judge. */
+export function forecastInstance(spec: InstanceSpec): Instance {
+  const health = spec.pending === true ? PENDING_HEALTH : {}
+  return { ...spec, ...health, key: keyOfSpec(spec), since: millis(0), drain: undefined }
 }
 
 /** The service and instance as they were before a registration. */

@@ -23,11 +23,13 @@ import type { MaybePromise } from '../store/store-client.ts'
 import { prepareDeletion, type DeletionDeps } from './service-deletion.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import type { NamingDecision } from './audited-write.ts'
-import type { InstanceBuilder } from './instance-builder.ts'
+import type { InstanceBuilder, InstanceSpec } from './instance-builder.ts'
 import type { NameCollisions } from './name-collisions.ts'
 
 /** A service's own settings, excluding checks, clusters and overrides. */
 type ServiceFields = Omit<ServiceSettings, 'check' | 'clusters' | 'overrides'>
+
+const NOTHING_BEFORE = { service: undefined, before: undefined }
 
 export interface CheckRequest {
   /** Undefined for the check of the whole service. */
@@ -70,6 +72,23 @@ export class ServiceAdmin {
       const created = { clusters: DEFAULT_SETTINGS.clusters, ...fields }
       const settings = withImportedSettings(importMode, DEFAULT_SETTINGS, created)
       return { changes: [this.#declare(grant, settings)], outcome: 'created' }
+    })
+  }
+
+  /** Creates a service together with persistent instances, in one write. */
+  createWithInstances(
+    grant: Grant<WriteService>,
+    settings: ServiceSettings,
+    specs: readonly InstanceSpec[],
+  ): MaybePromise<'created' | 'exists'> {
+    const ref = grant.action.service
+    return this.#write(grant, () => {
+      if (this.#service(ref) !== undefined) return { outcome: 'exists' }
+      const puts = specs.map((spec): RegistryChange => {
+        const after = this.#deps.builder.register(grant, NOTHING_BEFORE, spec)
+        return { kind: 'instance_put', ref, after, reason: 'registered' }
+      })
+      return { changes: [this.#declare(grant, settings), ...puts], outcome: 'created' }
     })
   }
 

@@ -9,6 +9,8 @@ import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { instanceStateOf, stateReasonOf } from '../name-status/instance-state.ts'
+import type { InstanceFailure, InstanceFailures } from '../name-status/instance-failures.ts'
+import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { createVisibilityFilter } from './visibility.ts'
 import { visitServices } from '../registry/visit-services.ts'
 import { describedInstances } from '../../core/routing/listed-instances.ts'
@@ -26,6 +28,7 @@ import { keptUntil } from '../../core/registry/kept-address.ts'
 import type { Impact } from '../../core/risks/service-impact.ts'
 import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
 import type { HostRules } from '../drains/host-rules.ts'
+import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** The number of service names in a host's summary. */
@@ -55,10 +58,13 @@ export interface HostInstanceView extends Impact<string> {
   readonly instance: Instance
   readonly state: InstanceStateCode
   readonly reason: StateReason | undefined
+  readonly failure: InstanceFailure | undefined
   readonly role: InstanceRole | undefined
   readonly isUnchecked: boolean
   /** True if no other host has a healthy instance of the service. */
   readonly isLast: boolean
+  /** True if the instance is drained, and a name of its service has no other to return. */
+  readonly leavesNameDown: boolean
   /** True if the host's drain also covers the next instance at this address. */
   readonly isKept: boolean
 }
@@ -75,6 +81,8 @@ interface Deps {
   readonly answers: AnswerPolicy
   readonly hostRules: HostRules
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
+  readonly failures: Pick<InstanceFailures, 'find'>
+  readonly nameStatuses: Pick<NameStatuses, 'statusesOf'>
   readonly serviceQueries: ServiceQueries
   readonly registry: Pick<Registry, 'snapshot' | 'find'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
@@ -149,6 +157,7 @@ export class HostQueries {
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
       const edit = (one: Instance): Instance => (isOnHost(one) ? { ...one, enabled: false } : one)
       const impact = listNamesAtRisk(this.#deps, service, { edit })
+      const hasNameDown = isLast || this.#deps.nameStatuses.statusesOf(ref).some(isDownByDrain)
       for (const instance of local.slice(0, limit - instances.length)) {
         const state = instanceStateOf(instance)
         const reason = stateReasonOf(instance, wall)
@@ -156,12 +165,14 @@ export class HostQueries {
         const rule =
           this.#deps.hostRules.find(ref, instance) ?? findAddressOverride(rules, instance.key)
         const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
-        const condition = { state, reason, role, isUnchecked }
+        const failure = this.#deps.failures.find(service, instance)
+        const condition = { state, reason, failure, role, isUnchecked }
         instances.push({
           ref,
           instance,
           ...condition,
           isLast,
+          leavesNameDown: hasNameDown && instance.drain !== undefined,
           isKept: rule !== undefined,
           ...impact,
         })
@@ -194,6 +205,11 @@ export class HostQueries {
       }
     })
   }
+}
+
+/** Returns true if a name's route selects only drained instances. Others may be healthy. */
+function isDownByDrain({ reasons: [reason] }: NameStatus): boolean {
+  return reason === 'drained' || reason === 'primary_drained'
 }
 
 function* withDownFirst(hosts: ReadonlyMap<string, HostCounts>): Generator<[string, HostCounts]> {

@@ -13,6 +13,8 @@ import type { ConfigStore } from '../config/store.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
+import type { RecentChangeLog } from '../history/recent-changes.ts'
+import type { FailingInstance, InstanceFailures } from '../name-status/instance-failures.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { countStates, type InstanceStateCounts } from './service-counts.ts'
 import { visitServices } from '../registry/visit-services.ts'
@@ -35,6 +37,8 @@ export interface DegradedService extends InstanceStateCounts {
   readonly worst: DatedStatus
   /** What that name returns. `fail_open` includes unhealthy instances. */
   readonly dnsAnswer: 'healthy' | 'fail_open' | 'empty'
+  /** The first few unhealthy instances, with their causes. */
+  readonly failing: readonly FailingInstance[]
   /**
    * For a service that has lost all instances, the address of the last one. Undefined otherwise.
    */
@@ -70,6 +74,8 @@ interface Deps {
   readonly namespaces: Namespaces
   readonly configs: ConfigStore
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished' | 'lastInstanceOf'>
+  readonly failures: Pick<InstanceFailures, 'list'>
+  readonly recentChanges: Pick<RecentChangeLog, 'next'>
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'find'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
   /** Whether DNS returns unhealthy instances when there are no healthy ones. */
@@ -78,6 +84,9 @@ interface Deps {
 
 /** How long the administrators' overview is cached, in ms. */
 const CACHE_TTL_MS = 1_000
+/** Up to this many services and instances, a scan takes so little time that no change is missed. */
+const SMALL_REGISTRY_MAX = 2_000
+const FAILING_MAX = 5
 
 /** Summarizes the health of all services that a caller may see, across namespaces. */
 export class Overviews {
@@ -85,6 +94,10 @@ export class Overviews {
   readonly #scans: ScanQueue
   #cached: Promise<RegistryOverview> | undefined
   #cachedAt = 0
+  /** The number of the first recent change that the cached overview may lack. */
+  #cachedChange = 0
+  /** Whether the last overview of an administrator was that of a small registry. */
+  #isSmall = false
 
   constructor(deps: Deps) {
     this.#deps = deps
@@ -93,14 +106,23 @@ export class Overviews {
 
   /**
    * Returns the caller's overview. Administrators share a cached result, because many console tabs
-   * poll at once.
+   * poll at once. A console asks again as soon as it hears of a change, and must then get that
+   * change. Only a large registry, whose scans are costly, can be a second behind.
    */
   get(grant: Grant<ListNamespaces>): Promise<RegistryOverview> {
     if (!grant.isAdmin) return this.#scans.enqueue(grant.client, () => this.#compute(grant))
     const now = this.#deps.clock.now()
-    if (this.#cached === undefined || now - this.#cachedAt >= CACHE_TTL_MS) {
+    const { next } = this.#deps.recentChanges
+    const isOutdated =
+      now - this.#cachedAt >= CACHE_TTL_MS || (this.#isSmall && next !== this.#cachedChange)
+    if (this.#cached === undefined || isOutdated) {
       this.#cachedAt = now
-      this.#cached = this.#scans.enqueue(grant.client, () => this.#compute(grant))
+      this.#cachedChange = next
+      this.#cached = this.#scans.enqueue(grant.client, async () => {
+        const overview = await this.#compute(grant)
+        this.#isSmall = overview.services + overview.instances <= SMALL_REGISTRY_MAX
+        return overview
+      })
     }
     return this.#cached
   }
@@ -158,7 +180,8 @@ export class Overviews {
     const refused = last && deniedHeartbeats.find(ref, last)
     const code = problemOf(worst, service.instances.size)
     const dnsAnswer = describeDnsAnswer(service, failOpen, worst.extraName)
-    return { ref, code, worst, dnsAnswer, last, refused, ...countStates(service) }
+    const failing = this.#deps.failures.list(service, FAILING_MAX)
+    return { ref, code, worst, dnsAnswer, failing, last, refused, ...countStates(service) }
   }
 }
 

@@ -24,6 +24,7 @@ import { ChangeStreams } from '../history/change-streams.ts'
 import { ConfigClientQueries } from './config-clients.ts'
 import { AliasTargets } from './alias-targets.ts'
 import { HostQueries } from './hosts.ts'
+import { InstanceFailures } from '../name-status/instance-failures.ts'
 import { NameStatuses } from '../name-status/name-statuses.ts'
 import { Overviews } from './overviews.ts'
 import { RecentChangeLog } from '../history/recent-changes.ts'
@@ -154,7 +155,8 @@ export function createQueries(
     notifier && new WebhookAdmin({ ...ports, ...sources, queries, webhooks, notifier, networks })
   if (hookAdmin !== undefined) sources.durable.addConsumer(hookAdmin)
   const writers = { historyWriter, notifier }
-  const deps = { ...ports, ...sources, queries, nameStatuses, gaps, answers, ...writers }
+  const health = { nameStatuses, gaps, failures: new InstanceFailures(sources.registry) }
+  const deps = { ...ports, ...sources, queries, answers, ...health, ...writers }
   const recentChanges = new RecentChangeLog(deps)
   const serviceQueries = new ServiceQueries(deps)
   const serviceClients = new ServiceClientQueries(deps)
@@ -176,7 +178,7 @@ export function createQueries(
     serviceHealth: new ServiceHealthQueries(deps),
     serviceFacts: new ServiceFactQueries(deps),
     targets: new PrometheusTargets({ ...deps, nameUses: names.nameUses }),
-    overviews: new Overviews({ ...deps, failOpen }),
+    overviews: new Overviews({ ...deps, recentChanges, failOpen }),
     configClients: new ConfigClientQueries(deps),
     serviceChecks: new ServiceCheckQueries(deps),
     serviceClients,

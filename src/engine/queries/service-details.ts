@@ -1,4 +1,4 @@
-import { healthCheckOf, isLeftUnhealthy, waitedMsOf } from '../../core/health/check.ts'
+import { isLeftUnhealthy } from '../../core/health/check.ts'
 import type { InstanceJson, InstanceStateCode, RouteJson, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
 import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
@@ -9,7 +9,7 @@ import type { InstanceReason } from '../../core/routing/reasons.ts'
 import { canonicalLabels, readableNames } from '../../core/dns/labels.ts'
 import type { DatedStatus } from '../../core/routing/status-record.ts'
 import { connectionAddress } from '../../core/registry/ids.ts'
-import type { Instance, Metadata } from '../../core/registry/instance.ts'
+import type { Instance } from '../../core/registry/instance.ts'
 import { type InstanceRole } from '../../core/registry/roles.ts'
 import { DEFAULT_ROUTING } from '../../core/registry/routing.ts'
 import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
@@ -28,12 +28,13 @@ import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { yieldToEventLoop } from '../time/time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from '../name-status/instance-state.ts'
+import type { InstanceFailure, InstanceFailures } from '../name-status/instance-failures.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceQueries } from './services.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
-import type { IntendedChange } from '../../core/routing/impact.ts'
+import { applyIntent, type IntendedChange } from '../../core/routing/impact.ts'
 import type { Impact } from '../../core/risks/service-impact.ts'
 import { listNamesAtRisk } from '../risks/names-at-risk.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
@@ -46,10 +47,7 @@ export interface InstanceView {
   readonly instance: Instance
   readonly state: InstanceStateCode
   readonly reason: StateReason | undefined
-  /** Error code of the last failed health check, if checks made the instance unhealthy. */
-  readonly error: string | undefined
-  /** How long that check has waited, if it failed with a timeout. */
-  readonly waitedMs: number | undefined
+  readonly failure: InstanceFailure | undefined
   /**
    * Why the server denies this instance's heartbeats. Set only if the instance has missed
    * heartbeats and the server has recorded a denial for it.
@@ -113,6 +111,7 @@ interface Deps {
   readonly serviceQueries: ServiceQueries
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'vanished'>
+  readonly failures: Pick<InstanceFailures, 'find'>
   readonly health: LeaseExpiry
   readonly deniedHeartbeats: Pick<DeniedHeartbeats, 'queryCluster'>
   readonly clock: Pick<EngineClock, 'wall' | 'after'>
@@ -205,13 +204,13 @@ export class ServiceDetails {
   }
 
   /**
-   * Computes the shares of at most `limit` instances, as if the service had `metadata` if that is
-   * given. Returns undefined if the service does not exist. Throws `invalid_argument` for metadata
-   * that an edit could not store.
+   * Computes the shares of at most `limit` instances, as they would be after a change. The edited
+   * instances come first, so that the limit hides none of them. Returns undefined if the service
+   * does not exist. Throws `invalid_argument` for metadata that an edit could not store.
    */
   shares(
     grant: Grant<ReadService>,
-    metadata: Metadata | undefined,
+    { metadata, edit }: Pick<IntendedChange, 'metadata' | 'edit'>,
     limit: number,
   ): Promise<SharesView | undefined> {
     const { naming, serviceQueries, failOpen } = this.#deps
@@ -221,9 +220,14 @@ export class ServiceDetails {
       const settings = metadata === undefined ? stored.settings : { ...stored.settings, metadata }
       const error = findRejectedMetadata(stored.settings.metadata, settings.metadata, 'service')
       if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
-      const service = { ...stored, settings }
+      const service = edit ? applyIntent(stored, { metadata, edit }) : { ...stored, settings }
       const { list } = service.instances
-      const instances = list.slice(0, limit)
+      const isEdited = (instance: Instance): boolean =>
+        stored.instances.get(instance.key) !== instance
+      const ordered = edit
+        ? [...list.filter(isEdited), ...list.filter((one) => !isEdited(one))]
+        : list
+      const instances = ordered.slice(0, limit)
       const names: SharesView['names'][number][] = []
       const shares = instances.map((): number[] => [])
       for (const label of [undefined, ...serviceRoutingOf(service).names.keys()]) {
@@ -275,7 +279,7 @@ export class ServiceDetails {
     const { health, clock } = this.#deps
     const reason = stateReasonOf(instance, clock.wall())
     const { lastSeenAt, removedAt } = health.leaseStatusOf(service.ref, instance) ?? {}
-    const error = reason === 'failed_check' || reason === 'pending' ? instance.failure : undefined
+    const failure = this.#deps.failures.find(service, instance)
     const state = instanceStateOf(instance)
     const role = allRolesOf(service)?.get(instance.key)
     const client = this.#clientOf(service.ref, instance)
@@ -284,9 +288,8 @@ export class ServiceDetails {
       isUnchecked,
       isCheckSkipped: this.#deps.probes.isSkipped(service, instance),
       isLeftUnhealthy: isLeftUnhealthy(instance, service.settings),
-      waitedMs: waitedMsOf(error, healthCheckOf(instance, service.settings)),
     }
-    return { instance, state, reason, error, lastSeenAt, removedAt, role, client, ...checking }
+    return { instance, state, reason, failure, lastSeenAt, removedAt, role, client, ...checking }
   }
 
   #clientOf(ref: ServiceRef, instance: Instance): InstanceJson['client'] {

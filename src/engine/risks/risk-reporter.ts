@@ -179,6 +179,7 @@ function toListed(
     lastAskedAt: lookups?.lastAskedAt,
     clients: lookups?.clientCount,
     lastClient: lookups?.latestClient && formatCaller(lookups.latestClient),
+    callingServices: lookups?.callingServices.length ? lookups.callingServices : undefined,
   }
 }
 

@@ -45,7 +45,7 @@ function parseServiceFilter({ params }: ApiRequest): (change: RecentChange) => b
  * is the pagination cursor for fetching earlier changes.
  */
 export function changeEventToJson(change: RecentChange, count: number, id?: string): ChangeJson {
-  const { at, subject, what, namespace, group, name, instance, by, edits } = change
+  const { at, subject, what, namespace, group, name, instance, by, edits, error } = change
   return {
     id,
     at: new Date(at).toISOString(),
@@ -58,6 +58,7 @@ export function changeEventToJson(change: RecentChange, count: number, id?: stri
     count,
     by: by ?? null,
     edits,
+    error,
   }
 }
 
@@ -99,7 +100,8 @@ function createSseReader(body: Readable): ChangeSink {
       const events = changes.map(({ change, count }, i) => {
         // Only the last event needs an ID, because receiving it implies receiving the others.
         const id = i === changes.length - 1 ? `id: ${mark}\n` : ''
-        return `event: change\n${id}data: ${JSON.stringify(changeEventToJson(change, count))}\n\n`
+        const type = change.isUnlisted === true ? 'state' : 'change'
+        return `event: ${type}\n${id}data: ${JSON.stringify(changeEventToJson(change, count))}\n\n`
       })
       body.push(events.join(''))
     },

@@ -6,7 +6,7 @@ import { listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceDrainToJson } from './drain.ts'
-import { listReply, stringifyRows, isoDate, jsonReply } from './json-replies.ts'
+import { listReply, stringifyRows, isoDate, jsonReply, withIsoSince } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { HOST_MARK, isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { hostDrainEndpoints } from './host-drain.ts'
@@ -63,7 +63,7 @@ function ruleToJson({ by, until, scopes }: HostRule): HostRuleJson {
 }
 
 function instanceToJson(
-  { ref, instance, reason, isKept, ...status }: HostInstanceView,
+  { ref, instance, reason, failure, isKept, ...status }: HostInstanceView,
   zone: string,
 ): HostInstanceJson {
   const { namespace, group, name } = ref
@@ -84,7 +84,9 @@ function instanceToJson(
     hasHostDrainKey: isHostDrained(instance) || instance.metadata.has(HOST_MARK) || undefined,
     isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
+    leavesNameDown: status.leavesNameDown || undefined,
     reason: reason ?? null,
+    failure: failure && withIsoSince(failure),
     drain: instanceDrainToJson(drain),
   })
 }

@@ -141,7 +141,10 @@ export function impactToJson(
   }
 }
 
-function parseEdits(text: string, { limits }: HttpDeps): Pick<IntendedChange, 'edit' | 'added'> {
+export function parseEdits(
+  text: string,
+  { limits }: HttpDeps,
+): Pick<IntendedChange, 'edit' | 'added'> {
   const list = parseJson(text)
   if (!Array.isArray(list) || list.length > EDITS_MAX) {
     throw invalid(`instances must be a JSON list of at most ${EDITS_MAX} objects`)

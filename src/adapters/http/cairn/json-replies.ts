@@ -48,3 +48,10 @@ export async function stringifyRows<Row, Json>(
   }
   return `[${parts.join(',')}]`
 }
+
+/** Returns an object whose time `since` is an ISO date. */
+export function withIsoSince<Dated extends { readonly since: number }>(
+  value: Dated,
+): Omit<Dated, 'since'> & { readonly since: string } {
+  return { ...value, since: isoDate(value.since) }
+}

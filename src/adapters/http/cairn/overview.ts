@@ -7,7 +7,7 @@ import type { ServerProblem } from '../../../core/problems/server-condition.ts'
 import { listsNamespaces } from '../auth-actions.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { parseListLimit } from './limit-param.ts'
-import { isoDateOrNull, jsonReply } from './json-replies.ts'
+import { isoDateOrNull, jsonReply, withIsoSince } from './json-replies.ts'
 import { nameStatusToJson } from './service-list.ts'
 import { exactly } from './exact-fields.ts'
 
@@ -84,7 +84,7 @@ function serverProblemToJson({ code, name, member, count, of, since }: ServerPro
 }
 
 function serviceProblemToJson(service: DegradedService): ProblemJson {
-  const { code, ref, last, refused, well, unhealthy, draining, off, worst } = service
+  const { code, ref, last, refused, well, unhealthy, draining, off, worst, failing } = service
   return exactly({
     code,
     level: LEVELS[code],
@@ -96,6 +96,7 @@ function serviceProblemToJson(service: DegradedService): ProblemJson {
       : undefined,
     count: code === 'all_drained' ? draining + off : unhealthy,
     pending: service.pending,
+    failing: failing.length === 0 ? undefined : failing.map(withIsoSince),
     of: well + unhealthy + draining + off,
     ...nameStatusToJson(worst),
   })

@@ -8,6 +8,7 @@ import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
+import { parseEdits } from './impact.ts'
 import { jsonReply } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
 import { parsePrecondition } from '../precondition.ts'
@@ -21,15 +22,17 @@ export function routingEndpoint(deps: HttpDeps): AnyEndpoint {
     route: 'GET /service/routing',
     parse({ params }) {
       const text = optionalParam(params, 'metadata')
+      const edits = optionalParam(params, 'instances')
       return {
         ref: parseServiceRef(params),
         metadata: text === '' ? undefined : parseMetadata(text, deps.limits.metadata),
+        edit: edits === '' ? undefined : parseEdits(edits, deps).edit,
         limit: parseListLimit(params, INSTANCES_MAX, INSTANCES_MAX),
       }
     },
     access: readsService,
-    async handle({ ref, metadata, limit }, grant) {
-      const view = await deps.serviceDetails.shares(grant, metadata, limit)
+    async handle({ ref, metadata, edit, limit }, grant) {
+      const view = await deps.serviceDetails.shares(grant, { metadata, edit }, limit)
       if (view === undefined) throw serviceNotFound()
       const { zone } = deps.dns()
       return jsonReply({

@@ -21,7 +21,14 @@ import { instanceDrainToJson } from './drain.ts'
 import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
 import { overrideToJson, addressOverrideToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
-import { isoDateOrNull, stringifyRows, jsonReply, isoDate, listReply } from './json-replies.ts'
+import {
+  isoDateOrNull,
+  stringifyRows,
+  jsonReply,
+  isoDate,
+  listReply,
+  withIsoSince,
+} from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import { followsRouting } from '../../../core/routing/routed-list.ts'
 import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
@@ -123,6 +130,8 @@ function extraNamesOf(
 
 function instanceToJson(view: InstanceView): InstanceJson {
   const { ip, port, cluster, weight, kind, metadata, since, drain, copiedFrom } = view.instance
+  // `error` explains `reason`, so a drained instance has none.
+  const cause = view.state === 'unhealthy' ? view.failure : undefined
   return {
     ip,
     port,
@@ -133,8 +142,9 @@ function instanceToJson(view: InstanceView): InstanceJson {
     metadata: Object.fromEntries(metadata),
     state: view.state,
     reason: view.reason ?? null,
-    error: view.error ?? null,
-    waitedMs: view.waitedMs,
+    failure: view.failure && withIsoSince(view.failure),
+    error: cause?.error ?? null,
+    waitedMs: cause?.waitedMs,
     refused: view.refused,
     since: isoDate(since),
     heardAt: isoDateOrNull(view.lastSeenAt),

@@ -33,6 +33,8 @@ export interface NameUse extends UseEvidence {
   readonly clientCount: number
   /** Undefined unless the user who reads this may see addresses. */
   readonly latestClient: Caller | undefined
+  /** The services that run on the latest clients. Empty unless the user may see addresses. */
+  readonly callingServices: readonly string[]
 }
 
 /** Why a name may be in use although the members have observed no lookup of it. */

@@ -23,6 +23,20 @@ async function populate(http: HttpFixture, login = ''): Promise<void> {
   http.callerSource.ask('nas.lan.', CLIENT)
 }
 
+test('the preview of a deletion names the calling services only to an administrator', async () => {
+  await using http = await securedFixture({ ann: 'public:*:naming/orders' })
+  await populate(http, as('ops'))
+  http.clock.pass(1_000)
+  http.callerSource.ask({ ref: ref('orders') }, '10.0.0.42')
+  const preview = `POST ${API}/service/impact?serviceName=orders&remove=true`
+  expect(await http.json(`${preview}&${as('ops')}`)).toMatchObject({
+    risks: [{ kind: 'name_in_use', lastClient: '10.0.0.42', callingServices: ['billing'] }],
+  })
+  const forReader = await http.text(`${preview}&${as('ann')}`)
+  expect(forReader).toContain('name_in_use')
+  expect(forReader).not.toContain('billing')
+})
+
 test('an administrator sees labelled addresses, and a reader only the time and count', async () => {
   await using http = await securedFixture({ ann: 'public:*:naming/orders' })
   await populate(http, as('ops'))

@@ -1,6 +1,6 @@
 /** Writes the Prometheus rules of the alerts that the rows of problems declare. */
 import { areaOf, PROBLEM_KINDS, type ProblemArea } from '../src/core/problems/problem-codes.ts'
-import type { GeneratedAlert } from '../src/core/problems/kinds/problem-kind.ts'
+import type { GeneratedAlert, ProblemSeverity } from '../src/core/problems/kinds/problem-kind.ts'
 
 const MARKER = '# npm run generate writes the remaining rules from src/core/problems/kinds.\n'
 
@@ -16,12 +16,22 @@ const SERVICE = `{{ $labels.service }} in
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }}`
 
+export const ALERT_SEVERITIES: Readonly<Record<ProblemSeverity, string>> = {
+  error: 'critical',
+  warning: 'warning',
+}
+
 export interface ProblemAlert extends GeneratedAlert {
   readonly code: string
+  readonly severity: string
 }
 
 export const PROBLEM_ALERTS: readonly ProblemAlert[] = Object.entries(PROBLEM_KINDS).flatMap(
-  ([code, { alert }]) => (typeof alert === 'string' ? [] : [{ ...alert, code }]),
+  ([code, { alert, severity }]) => {
+    if (typeof alert === 'string') return []
+    if (typeof severity !== 'string') throw new Error(`${code} needs a handwritten rule`)
+    return [{ ...alert, code, severity: ALERT_SEVERITIES[severity] }]
+  },
 )
 
 export function alertNameOf(alert: GeneratedAlert | string): string {

@@ -159,6 +159,29 @@ groups:
         annotations:
           summary: 'Host {{ $labels.subject }} has no healthy instance left. Other hosts still serve its services.'
           runbook_url: docs/operations/alerts.md#cairnhostdown
+      - alert: CairnServiceDegraded
+        # The subject is the instance that has been unhealthy for longest, so a rolling release keeps restarting the ten minutes.
+        expr: |
+          max without (instance) (cairn_service_degraded unless on (job, instance) cairn:cut_off)
+            unless on (job, namespace, group, service) cairn_service_problems{problem="host_down"}
+            unless on (job, namespace, group, service, subject) cairn_service_problems
+            or cairn:held{alertname="CairnServiceDegraded"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is degraded:
+            {{- if $labels.subject }} the instance {{ $labels.subject }} is unhealthy
+            {{- else if eq $labels.reason "site_on_canary" }} a canary gets all lookups of a site
+            {{- else if eq $labels.reason "fallback" }} a fallback step of the route answers
+            {{- else if eq $labels.reason "zero_share" }} a version that the split gives 0% gets all lookups
+            {{- else if eq $labels.reason "standby" }} only standbys answer
+            {{- else if eq $labels.reason "remote" }} only instances of another data centre answer
+            {{- else }} {{ $labels.reason }}{{ end }}.
+            cairn why gives the cause.
+          runbook_url: docs/operations/alerts.md#cairnservicedegraded
       - alert: CairnServiceDrained
         expr: |
           sum without (instance, status, reason) (cairn_name_status{extra_name="", reason="drained"})
@@ -250,7 +273,7 @@ groups:
           runbook_url: docs/operations/alerts.md#cairninstancecertificateexpiring
       - alert: CairnBridgeCut
         expr: cairn_bridge_cut_seconds > 60
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} cannot reach the remote registry of bridge {{ $labels.bridge }}.'
           runbook_url: docs/operations/alerts.md#cairnbridgecut
@@ -297,7 +320,7 @@ groups:
       - alert: CairnRequestsFailing
         expr: max by (job, instance) (cairn_server_problems{problem=~"requests_failing|forwarding_failing"}) > 0
         for: 2m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: 'Requests to {{ $labels.instance }} keep failing for a reason on that server.'
           runbook_url: docs/operations/alerts.md#cairnrequestsfailing
@@ -362,7 +385,7 @@ groups:
           summary: 'No member of {{ $labels.job }} holds the floating address, so DNS queries to it fail.'
           runbook_url: docs/operations/alerts.md#cairnfloatingaddressunheld
       - alert: CairnEtcdCertificateExpiring
-        expr: max by (job, member) (cairn_cluster_problems{problem=~"certificate_expir(ing|ed)", subject="etcd"}) > 0
+        expr: max by (job, member) (cairn_cluster_problems{problem="certificate_expiring", subject="etcd"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -397,11 +420,11 @@ groups:
           runbook_url: docs/operations/alerts.md#cairnfloatingaddressatrisk
       - alert: CairnPeerCertificateEnds
         # Cairn judges the expiry, because a short-lived certificate is always close to it.
-        expr: max by (job, member) (cairn_cluster_problems{problem=~"certificate_expir(ing|ed)", subject="cluster.cert"}) > 0
+        expr: max by (job, member) (cairn_cluster_problems{problem="certificate_expiring", subject="cluster.cert"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The certificate of member {{ $labels.member }} has expired or expires soon.'
+          summary: 'The certificate of member {{ $labels.member }} expires soon.'
           runbook_url: docs/operations/alerts.md#cairnpeercertificateends
       - alert: CairnRaftLag
         expr: cairn_raft_lag > 1000
@@ -570,7 +593,7 @@ groups:
 
       # Access, webhooks and the process
       - alert: CairnCertificateExpiring
-        expr: cairn_tls_certificate_expiry_timestamp_seconds{setting!="cluster.cert"} - time() < 14 * 86400
+        expr: cairn_tls_certificate_expiry_timestamp_seconds{setting!="cluster.cert"} - time() < 14 * 86400 > 0
         labels: { severity: warning }
         annotations:
           summary: 'The certificate {{ $labels.setting }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
@@ -678,7 +701,7 @@ groups:
       - alert: CairnMemberBehind
         expr: max by (job, member) (cairn_cluster_problems{problem="member_behind"}) > 0
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: >-
             Member {{ $labels.member }} does not receive the changes of the cluster.
@@ -686,7 +709,7 @@ groups:
       - alert: CairnStartSlow
         expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
         for: 10m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: >-
             Member {{ $labels.member }} has been starting for ten minutes.
@@ -723,6 +746,14 @@ groups:
           summary: >-
             etcd grows quickly and refuses compaction in job {{ $labels.job }}.
           runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
+      - alert: CairnCertificateExpired
+        expr: max by (job, subject) (cairn_cluster_problems{problem="certificate_expired"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            The certificate {{ $labels.subject }} has expired in job {{ $labels.job }}. cairn status names the server.
+          runbook_url: docs/operations/alerts.md#cairncertificateexpired
       - alert: CairnSettingDiffers
         expr: max by (job, subject) (cairn_cluster_problems{problem="setting_differs"}) > 0
         for: 15m
@@ -915,6 +946,14 @@ groups:
           summary: >-
             Clients ask for an alias that does not resolve.
           runbook_url: docs/operations/alerts.md#cairnaliasbroken
+      - alert: CairnDeletedNameInUse
+        expr: max by (job) (cairn_server_problems{problem="deleted_in_use"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Clients keep asking for a deleted name. cairn status names it, and who asks.
+          runbook_url: docs/operations/alerts.md#cairndeletednameinuse
       - alert: CairnDelegationUnforwarded
         expr: max by (job) (cairn_server_problems{problem="delegation_unforwarded"}) > 0
         for: 5m
@@ -942,7 +981,7 @@ groups:
       - alert: CairnNamespaceUnmatched
         expr: max by (job, instance, subject) (cairn_server_problems{problem="namespace_unmatched"}) > 0
         for: 5m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: >-
             An entry of {{ $labels.subject }} on {{ $labels.instance }} applies to no namespace.
@@ -958,7 +997,7 @@ groups:
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: >-
             Two processes run as one member, probably from a cloned disk.

@@ -292,6 +292,7 @@ export function createEngine(
     http: new HttpRegistrations({ registry, health, connections, clock }),
     bridges,
     statuses: () => queries.nameStatuses,
+    deletedNames: () => queries.deletedNames,
     cluster: distro,
   })
   const ruleDeps = { registry, durable, clock, expiryClock, naming }
@@ -374,6 +375,7 @@ export function createEngine(
     await queries.records.start()
     const onPage = (page: ReadonlyMap<string, string>): void => {
       queries.nameStatuses.restore(page)
+      queries.deletedNames.restore(page)
       queries.notifier?.restore(page)
     }
     await restoreInstances({ ...ports, registry, distro, onPage })
@@ -411,6 +413,7 @@ export function createEngine(
       history,
       durable,
       queries.nameStatuses,
+      queries.deletedNames,
       queries.notifier,
       queries.records,
       queries.clusterHistory,

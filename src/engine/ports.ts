@@ -1,3 +1,4 @@
+import type { QueryWatch } from '../core/dns/table/empty-answers.ts'
 import type { ZoneTable } from '../core/dns/compile/zone-table.ts'
 import type { DnsEntry } from '../core/dns/stored/storage-format.ts'
 import type { RecordTree } from '../core/dns/stored/record-tree.ts'
@@ -74,10 +75,10 @@ export interface ZonePublisher {
    */
   confirmRoles?(ref: ServiceRef, forMs: number): void
   /**
-   * Starts watching the DNS names of a service without instances, including the extra names in
-   * `labels`. The result returns true if a client has queried a name since the previous call.
+   * Starts watching for queries that get no records: for the name of a record, or for the DNS names
+   * of a service without instances, including the extra names in `labels`.
    */
-  watchQueries?(ref: ServiceRef, labels: readonly string[]): () => boolean
+  watchQueries?(name: ServiceRef | string, labels: readonly string[]): QueryWatch
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'

@@ -33,6 +33,10 @@ export function problem(code: string, labels = ''): string {
   return `cairn_cluster_problems{problem="${code}",${labels}}`
 }
 
+export function degraded(address: string): string {
+  return `cairn_service_degraded{${PAY},reason="some_unhealthy",subject="${address}"}`
+}
+
 /** The series of three members, of which the first `count` are running and can write. */
 export function membersUp(count: number, tolerated: number): readonly string[] {
   const each = (value: number): number[] => Array.from({ length: count }, () => value)
@@ -107,6 +111,16 @@ const SERVICES: readonly AlertCase[] = [
     { labels: `${CRITICAL},${PAY}`, also: [PROD] },
   ),
   {
+    alert: 'CairnServiceDegraded',
+    firing: [...onMembers(degraded('10.0.0.7:80'), 1, 1, 1), PROD],
+    // A rolling release restarts one instance after another.
+    quiet: [`${degraded('10.0.0.7:80')} 1x5 stale`, `${degraded('10.0.0.8:80')} _x5 1x9`],
+    labels: `${PAY},reason="some_unhealthy",subject="10.0.0.7:80"`,
+    minute: 11,
+    summary:
+      'pay in Production is degraded: the instance 10.0.0.7:80 is unhealthy. cairn why gives the cause.',
+  },
+  {
     alert: 'CairnServiceDrained',
     firing: [`cairn_name_status{${PAY},status="stopped",reason="drained"} 1`, PROD],
     quiet: [`cairn_name_status{${PAY},extra_name="r",status="stopped",reason="drained"} 1`],
@@ -165,7 +179,7 @@ const SERVICES: readonly AlertCase[] = [
     'CairnBridgeCut',
     ['cairn_bridge_cut_seconds{bridge="old"}', 61, 59],
     'a cannot reach the remote registry of bridge old.',
-    { labels: `${A},bridge="old"` },
+    { labels: `${CRITICAL},${A},bridge="old"` },
   ),
   simple(
     'CairnBridgeMissing',
@@ -272,14 +286,8 @@ const CLUSTER: readonly AlertCase[] = [
     quiet: [`cairn_tls_certificate_expiry_timestamp_seconds{setting="cluster.cert"} ${DAY}`],
     labels: 'member="b"',
     minute: 6,
-    summary: 'The certificate of member b has expired or expires soon.',
+    summary: 'The certificate of member b expires soon.',
   },
-  simple(
-    'CairnSettingDiffers',
-    [problem('setting_differs', 'subject="dns.ttl"'), 1, '0 0 1x15'],
-    'The setting dns.ttl differs between the members in job cairn.',
-    { labels: 'subject="dns.ttl"', minute: 16 },
-  ),
   simple(
     'CairnZoneDiffers',
     [problem('zone_differs', 'subject="a.test."'), 1, '0 0 1x15'],
@@ -490,22 +498,10 @@ export function ownProblem(code: string): string {
 
 const PROBLEMS: readonly AlertCase[] = [
   simple(
-    'CairnStartSlow',
-    [problem('member_starting', 'member="a"'), 1, '0 0 1x10'],
-    'Member a has been starting for ten minutes.',
-    { labels: 'member="a"', minute: 11 },
-  ),
-  simple(
     'CairnHostDown',
     [FAILED_HOST, 1, '_ _ 1x5'],
     'Host 10.0.0.7 has no healthy instance left. Other hosts still serve its services.',
     { labels: 'subject="10.0.0.7"', minute: 6 },
-  ),
-  simple(
-    'CairnReplicaSuperseded',
-    [`cairn_service_problems{${PAY},problem="replica_superseded",subject="x"}`, 1, '_ _ 1x5'],
-    'A former primary of pay in Production is read-only, but does not follow the primary.',
-    { labels: PAY, also: [PROD], minute: 6 },
   ),
   simple(
     'CairnMonitorLacksGrant',
@@ -577,13 +573,7 @@ const PROBLEMS: readonly AlertCase[] = [
     'CairnRequestsFailing',
     [ownProblem('requests_failing'), 1, '0x5 1'],
     'Requests to a keep failing for a reason on that server.',
-    { labels: A, minute: 6 },
-  ),
-  simple(
-    'CairnMemberDuplicated',
-    [ownProblem('member_duplicated'), 1, '0 0 1x15'],
-    'Two processes run as one member, probably from a cloned disk.',
-    { minute: 2 },
+    { labels: `${CRITICAL},${A}`, minute: 6 },
   ),
   simple(
     'CairnConfigUnencrypted',

@@ -7,7 +7,7 @@ import { renderRules } from '../../src/app/cli/prometheus/rules.ts'
 import { hasProgram, notice } from '../support/databases/process.ts'
 import { IS_LONG } from '../support/long.ts'
 import { makeDirectory } from '../support/server.ts'
-import { ALERT_CASES, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
+import { ALERT_CASES, degraded, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
 import { PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
 
 const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES]
@@ -19,6 +19,7 @@ const HAS_PROMTOOL = hasProgram('promtool')
 const NOTICE = notice(HAS_PROMTOOL, 'promtool')
 
 const DB = 'namespace="prod",group="shop",service="db"'
+const PAY = 'namespace="7f3c",group="shop",service="pay"'
 const C_IS_DOWN = onMembers(problem('member_down', 'member="c"'), 1, 1)
 const STALL = problem('writes_stalled', 'member="a"')
 const SERVFAILS = 'cairn_dns_responses_total{rcode="SERVFAIL"} 0+9x20'
@@ -171,6 +172,27 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'a dead host takes a service down',
     [...FAILED_DB, `cairn_service_problems{${DB},problem="host_down",subject="h"} 1`],
     'CairnServiceDown critical',
+  ],
+  [
+    'a dead host degrades a service',
+    [`${degraded('h:80')} 1`, `cairn_service_problems{${PAY},problem="host_down",subject="h"} 1`],
+    'CairnHostDown warning',
+  ],
+  [
+    'a broken replica degrades a service',
+    [
+      `${degraded('h:80')} 1`,
+      `cairn_service_problems{${PAY},problem="replica_broken",subject="h:80"} 1`,
+    ],
+    'CairnReplicaBroken warning',
+  ],
+  [
+    'a certificate has expired',
+    [
+      `${problem('certificate_expired', 'member="a",subject="dns.tls_cert"')} 1`,
+      'cairn_tls_certificate_expiry_timestamp_seconds{setting="dns.tls_cert"} 60',
+    ],
+    'CairnCertificateExpired critical',
   ],
   [
     'the only upstream is dead',

@@ -1,6 +1,7 @@
+import { REASON_ALERTS } from '../../src/core/routing/reason-alerts.ts'
 import { globSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { alertNameOf } from '../../grafana/problem-alerts.ts'
+import { ALERT_SEVERITIES, alertNameOf } from '../../grafana/problem-alerts.ts'
 import { CHINESE_PROBLEMS } from '../../src/console/pages/cluster/chinese-problems.ts'
 import { PROBLEM_KINDS } from '../../src/core/problems/problem-codes.ts'
 
@@ -19,13 +20,26 @@ const EXPRESSIONS: Readonly<Record<string, string>> = {
   credentials_expired: 'cairn_refused_total',
   tls_clients_refused: 'cairn_refused_total',
   peer_lost: 'cairn_peer_connections',
-  certificate_expiring: 'certificate_expir(ing|ed)',
-  certificate_expired: 'certificate_expir(ing|ed)',
   zone_broken: 'cairn_zone_errors',
   metrics_key_refused: 'up{job="cairn"} == 0',
   bridge_disconnected: 'cairn_bridge_cut_seconds',
   bridge_incomplete: 'cairn_bridge_missing_services',
   webhook_failing: 'cairn_notify_messages_total',
+}
+
+const BY_TOLERANCE = "'{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}'"
+/** The severities of the alerts that do not simply follow from the row of their problem. */
+const SEVERITIES: Readonly<Record<string, string>> = {
+  member_down: BY_TOLERANCE,
+  etcd_down: BY_TOLERANCE,
+  // While this problem is an error, `CairnServiceDown` fires instead.
+  host_down: 'warning',
+  // Prometheus cannot tell a refused key from a dead server.
+  metrics_key_refused: 'critical',
+}
+
+function severityOfRule(name: string): string | undefined {
+  return new RegExp(`alert: ${name.toLowerCase()}\n[^]*?severity: (.+) }\n`).exec(rules)?.[1]
 }
 
 /** The source of the files that report problems. */
@@ -37,7 +51,7 @@ const detections = globSync('src/{core,engine,app/server}/**/*.ts', {
   .join('\n')
 
 // The type `ProblemKind` requires the other columns of a row.
-describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert }) => {
+describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert, severity }) => {
   const name = alertNameOf(alert).toLowerCase()
 
   test('has a detection', () => {
@@ -57,9 +71,21 @@ describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert }) => 
     expect(expression).toContain(EXPRESSIONS[code] ?? code)
   })
 
+  test('is as urgent as its alert', () => {
+    const derived = typeof severity === 'string' ? ALERT_SEVERITIES[severity] : 'a stated rule'
+    expect(severityOfRule(name)).toBe(SEVERITIES[code] ?? derived)
+  })
+
   test('has a runbook entry', () => {
     expect(runbook).toMatch(new RegExp(`## ${name}\n\n[^#]`))
   })
+})
+
+test('each reason of a name that needs a person is as urgent as its alert', () => {
+  const needs = Object.values(REASON_ALERTS).filter((row) => row !== undefined)
+  expect(needs.map(({ alert }) => `${alert} ${severityOfRule(alert)}`)).toEqual(
+    needs.map(({ alert, severity }) => `${alert} ${ALERT_SEVERITIES[severity]}`),
+  )
 })
 
 test('every alert has a problem or a stated exception', () => {

@@ -128,21 +128,20 @@ export class AnswerCounters {
   }
 
   /**
-   * Counts the response that `responder` has just written. `seconds` is its latency; omit it if
-   * `countBatch` records the latency instead.
+   * Counts the response that `responder` has just written. `seconds` is its latency for the query
+   * log, and 0 within a batch.
    */
   count(
     responder: Responder,
     proto: Proto,
     requestBytes: number,
     responseBytes: number,
-    seconds?: number,
+    seconds: number,
   ): void {
     const { query, message, rcode, isFailOpen } = responder
     const type = TYPE_INDEX[query.type] ?? OTHER_TYPE
     countResponse(this.#slots, proto, type, RCODE_INDEX[rcode] ?? OTHER_RCODE)
     observeSizes(this.#slots, proto, requestBytes, responseBytes)
-    if (seconds !== undefined) observeDurations(this.#slots, proto, seconds, 1)
     if (responder.isSlipped) this.add('rate_slipped', 1)
     const cookie = COOKIE_SCALAR[responder.rrl?.cookie ?? COOKIE_STATUS.ABSENT]
     if (cookie !== undefined) this.add(cookie, 1)
@@ -153,7 +152,7 @@ export class AnswerCounters {
     if (choice.scope !== LOCALITY_SCOPE.ANY) this.#increment(AREA_SLOTS[choice.scope] ?? 0, 1)
     if (subnet.state !== ECS_STATE.ABSENT) this.#increment(SUBNET_SLOTS[subnet.state] ?? 0, 1)
     if (this.#queryLog !== undefined) {
-      this.#log(this.#queryLog, responder, { seconds: seconds ?? 0, bytes: responseBytes, proto })
+      this.#log(this.#queryLog, responder, { seconds, bytes: responseBytes, proto })
     }
     if (query.type === TYPE.AXFR || query.type === TYPE.IXFR) this.#countTransfer(responder)
     if (responder.tsig.error !== TSIG_ERROR.NONE) this.#countTsig(responder.tsig.error)

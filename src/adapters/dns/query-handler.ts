@@ -51,7 +51,7 @@ export interface QueryHandlerDeps {
   readonly proto: Proto
   readonly responder: Responder
   readonly reader: TableReadGuard
-  readonly counters: Pick<AnswerCounters, 'count' | 'add'>
+  readonly counters: Pick<AnswerCounters, 'count' | 'countBatch' | 'add'>
   /** Forwards non-authoritative queries. If absent, they are refused. */
   readonly forwarding?:
     | Pick<WorkerForwarding, 'prepare' | 'isPending' | 'refresh' | 'postpone'>
@@ -73,6 +73,8 @@ export class QueryHandler {
   #mustHold = false
   /** True while a query that was held is answered. */
   #isReleasing = false
+  /** True if the current query has waited for an upstream server. */
+  #hasWaited = false
 
   constructor(deps: QueryHandlerDeps) {
     this.#deps = deps
@@ -88,6 +90,7 @@ export class QueryHandler {
     client.isTcp = proto > 0
     client.isEncrypted = proto >= DOT
     client.nowMs = TIME_ORIGIN + now
+    this.#hasWaited = results.length > 0
     forwarding?.prepare(client, now, results)
   }
 
@@ -119,8 +122,12 @@ export class QueryHandler {
       if (this.#mustHold) return DEFERRED
     }
     if (isSelfQuery(packet, base, length)) return result
-    if (result > 0) counters.count(responder, proto, length, result, seconds?.())
-    else if (result === LIMITED) counters.add('drop_rate', 1)
+    if (result > 0) {
+      const latency = seconds?.()
+      counters.count(responder, proto, length, result, latency ?? 0)
+      // The time that an upstream server has taken says nothing about Cairn.
+      if (latency !== undefined && !this.#hasWaited) counters.countBatch(proto, 1, latency)
+    } else if (result === LIMITED) counters.add('drop_rate', 1)
     else if (result === 0) counters.add('drop_response', 1)
     return result
   }

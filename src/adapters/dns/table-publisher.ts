@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { CairnError } from '../../kernel/errors.ts'
 import type { ZoneTable } from '../../core/dns/compile/zone-table.ts'
-import type { EmptyAnswers } from '../../core/dns/table/empty-answers.ts'
+import { parseName } from '../../core/dns/name.ts'
+import type { EmptyAnswers, QueryWatch } from '../../core/dns/table/empty-answers.ts'
 import {
   serviceId,
   findService,
@@ -205,14 +206,17 @@ export class TablePublisher implements ZonePublisher {
     if (!this.#dirty.has(id)) this.#writeRolesUntil(id, ref)
   }
 
-  watchQueries(ref: ServiceRef, labels: readonly string[]): () => boolean {
+  watchQueries(name: ServiceRef | string, labels: readonly string[]): QueryWatch {
     const { table, emptyAnswers } = this.#options
     const hashNames = (): readonly number[] | undefined => {
       const second = Math.floor(performance.now() / 1_000)
       if (second !== this.#hashings.second) this.#hashings = { second, count: 0 }
-      return this.#hashings.count++ < HASHINGS_PER_SECOND ? table.hashesOf(ref, labels) : undefined
+      if (this.#hashings.count++ >= HASHINGS_PER_SECOND) return undefined
+      return typeof name === 'string'
+        ? [table.hashOf(parseName(name))]
+        : table.hashesOf(name, labels)
     }
-    return emptyAnswers?.watch(hashNames) ?? (() => false)
+    return emptyAnswers?.watch(hashNames) ?? (() => undefined)
   }
 
   hasNames(ref: ServiceRef, label?: string): boolean {

@@ -29,9 +29,15 @@ export const OPERATOR_ACCOUNT: AccountName = 'operator key' as AccountName
 /** The author of the audit records for changes that a single sign-on causes. */
 export const SSO_ACCOUNT: AccountName = 'single sign-on' as AccountName
 
+const ZONE_KEY_PREFIX = 'zone key '
+
 /** Returns the author of the dynamic updates that a key has signed. */
 export function zoneKeyAccount(key: string): AccountName {
-  return `zone key ${key}` as AccountName
+  return (ZONE_KEY_PREFIX + key) as AccountName
+}
+
+export function isZoneKeyAccount(account: string): boolean {
+  return account.startsWith(ZONE_KEY_PREFIX)
 }
 
 /** Placeholder security stamp for an account that cannot log in. */

@@ -9,7 +9,7 @@ import { findEtcdVersionProblems } from './etcd-versions.ts'
 import type { ClusterFacts, MemberReport, ServerFacts } from './facts.ts'
 import { findFloatingProblems, type FloatingAddressHolders } from './floating-address.ts'
 import { listNames } from './list-names.ts'
-import { PROBLEM_KINDS } from './problem-codes.ts'
+import { PROBLEM_KINDS, type ProblemFacts } from './problem-codes.ts'
 import { createProblem, type Problem } from './problems.ts'
 import { findServerProblems } from './server-problems.ts'
 import { findServiceProblems, LISTED_SERVICES_MAX } from './service-problems.ts'
@@ -50,16 +50,18 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   const unfit = servers.filter(({ name, state }) => state !== 'DOWN' && facts.unfit?.includes(name))
   // A short silence of an unfit member is one of its pauses, which a restart would not end.
   const unpaused = servers.filter((each) => each.state !== 'SUSPICIOUS' || !unfit.includes(each))
+  const toleratedFailures = outage === undefined ? countToleratedFailures(sorted) : 0
+  const loss = { canRemove: outage === undefined, toleratedFailures }
   const problems = [
     ...(outage === undefined ? [] : [outage]),
     // These precede the problems of etcd and the members, which they may cause.
     ...findServerProblems(servers).filter((problem) => !isExplained(problem)),
     ...(outage === undefined ? findCutOffMembers(servers) : []),
     ...(facts.behind ?? []).map((name) => createProblem('member_behind', { members: [name] })),
-    ...findStoppedServers(unpaused, facts.splitOff ?? [], outage === undefined),
+    ...findStoppedServers(unpaused, facts.splitOff ?? [], loss),
     ...unfit.map(({ name }) => createProblem('member_unfit', { members: [name] })),
     ...findLostPeers(servers),
-    ...findEtcdProblems(sorted),
+    ...findEtcdProblems(sorted, toleratedFailures),
     ...findEtcdSplit(facts.raft),
     ...findEtcdVersionProblems(facts.raft),
     ...findFloatingProblems(servers),
@@ -75,9 +77,8 @@ export function assessCluster(facts: ClusterFacts): ClusterHealth {
   if (outage !== undefined) {
     const names = outage.code === 'no_quorum' ? 'can fail' : 'cannot follow a failover'
     const verdict = `Failing: writes are rejected, and database names ${names}`
-    return { status: 'failing', verdict, toleratedFailures: 0, problems }
+    return { status: 'failing', verdict, toleratedFailures, problems }
   }
-  const toleratedFailures = countToleratedFailures(sorted)
   const members = toleratedFailures === 1 ? '1 member' : `${toleratedFailures} members`
   const tolerance = `tolerates ${toleratedFailures === 0 ? 'no failure' : `the loss of ${members}`}`
   // After a colon, being standalone would read as the cause of a problem.
@@ -186,7 +187,7 @@ function findCutOffMembers(servers: readonly ServerFacts[]): readonly Problem[] 
 function findStoppedServers(
   servers: readonly ServerFacts[],
   splitOff: readonly string[],
-  canRemove: boolean,
+  loss: ProblemFacts['member_down'],
 ): readonly Problem[] {
   return servers
     .filter(({ state }) => state !== 'UP')
@@ -194,7 +195,7 @@ function findStoppedServers(
       const members = [name]
       if (state === 'STARTING') return createProblem('member_starting', { members })
       if (splitOff.includes(name)) return createProblem('servers_cut', { members })
-      return createProblem('member_down', { members, canRemove })
+      return createProblem('member_down', { members, ...loss })
     })
 }
 
@@ -202,14 +203,14 @@ function etcdNameOf({ name, host }: RaftMember): string {
   return name || host
 }
 
-function* findEtcdProblems(facts: ClusterFacts): Iterable<Problem> {
+function* findEtcdProblems(facts: ClusterFacts, toleratedFailures: number): Iterable<Problem> {
   const { raft, servers } = facts
   // A server whose own certificate has expired can write, but cannot ask any etcd for its status.
   const isUnknown =
     raft.members.every(({ status }) => status === undefined) &&
     namesWhere(servers, ({ canWrite }) => canWrite).length > 0
   for (const member of isUnknown ? [] : raft.members) {
-    const problem = findEtcdMemberProblem(member, facts)
+    const problem = findEtcdMemberProblem(member, facts, toleratedFailures)
     if (problem !== undefined) yield problem
     const { fileBytes = 0, quotaBytes = 0 } = member.status ?? {}
     if (raft.isFull || quotaBytes <= 0 || fileBytes < NEARLY_FULL * quotaBytes) continue
@@ -226,6 +227,7 @@ function* findEtcdProblems(facts: ClusterFacts): Iterable<Problem> {
 function findEtcdMemberProblem(
   member: RaftMember,
   { raft, servers }: ClusterFacts,
+  toleratedFailures: number,
 ): Problem | undefined {
   const name = etcdNameOf(member)
   const local = servers.filter(({ host }) => host === member.host)
@@ -241,6 +243,7 @@ function findEtcdMemberProblem(
     host: member.host,
     responds: member.role === 'candidate',
     isListening: member.isListening,
+    toleratedFailures,
   })
 }
 

@@ -1,3 +1,4 @@
+import { isUrgentReason } from './reason-alerts.ts'
 import { isDubboConsumers } from '../registry/clients.ts'
 import { type Instance, isStandby } from '../registry/instance.ts'
 import { DEFAULT_ROUTING, matchesSelector, type Route } from '../registry/routing.ts'
@@ -157,7 +158,7 @@ function judgeName(
   const siteReasons = SITE_REASONS.filter((code) => faults.some(({ reason }) => reason === code))
   const reasons = [...siteReasons, ...verdict.reasons]
   // Metrics show only the first reason, so a site must not displace a danger to a database.
-  const ranked = reasons.toSorted((a, b) => Number(URGENT.has(b)) - Number(URGENT.has(a)))
+  const ranked = reasons.toSorted((a, b) => Number(isUrgentReason(b)) - Number(isUrgentReason(a)))
   return { status: 'degraded', reasons: ranked, sites: faults, ...memory }
 }
 
@@ -171,13 +172,6 @@ const ENDED: ReadonlySet<StatusReason> = new Set([
 
 /** Most important first. */
 const SITE_REASONS: readonly StatusReason[] = ['site_unserved', 'site_on_canary']
-
-const URGENT: ReadonlySet<StatusReason> = new Set([
-  'checks_cut_off',
-  'contested',
-  'monitor_login',
-  'superseded_running',
-])
 
 /** Judges a name as a client without a site sees it. */
 function judgeWholeName(

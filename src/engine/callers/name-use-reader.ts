@@ -159,6 +159,12 @@ export class NameUseReader {
     return isLocked || isExposed ? account === OPERATOR_ACCOUNT : isAdmin
   }
 
+  /** True if the status, which every administrator can read, may name the clients of a name. */
+  get mayReportAddresses(): boolean {
+    const { isLocked, isExposed } = this.#deps.records.lock
+    return !isLocked && !isExposed && (this.table?.pairs.capacity ?? 0) > 0
+  }
+
   /** Labels an address from local data only, so that no address reaches an upstream server. */
   describeCaller(address: string, lastAskedAt: number): Caller {
     const { records, zoneTable } = this.#deps

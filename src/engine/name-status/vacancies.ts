@@ -1,3 +1,4 @@
+import type { QueryWatch } from '../../core/dns/table/empty-answers.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import { isDubboConsumers } from '../../core/registry/clients.ts'
 import { routingOf } from '../../core/registry/routing.ts'
@@ -43,8 +44,8 @@ type Item = readonly [ServiceRef, Vacancy]
 interface Entry {
   readonly ref: ServiceRef
   readonly vacancy: Vacancy
-  /** Returns true if DNS was queried for the service. Set while demand matters. */
-  wasQueried: (() => boolean) | undefined
+  /** Set while demand matters. */
+  findClient: QueryWatch | undefined
 }
 
 export interface VacanciesDeps {
@@ -89,7 +90,7 @@ export class Vacancies {
   set(ref: ServiceRef, vacancy: Vacancy): void {
     const id = serviceId(ref)
     this.#entries.delete(id)
-    this.#entries.set(id, { ref, vacancy, wasQueried: undefined })
+    this.#entries.set(id, { ref, vacancy, findClient: undefined })
     this.#deps.copy.put(vacancyKey(ref), () => JSON.stringify(vacancy))
     this.#onChange(ref)
     if (this.#entries.size <= ENTRIES_MAX) return
@@ -137,7 +138,7 @@ export class Vacancies {
     if (entry === undefined || !dependsOnDemand(ref, entry.vacancy)) return
     const service = findService(registry.snapshot, ref)
     const labels = service === undefined ? [] : [...routingOf(service.settings).names.keys()]
-    entry.wasQueried ??= zones.watchQueries?.(ref, labels)
+    entry.findClient ??= zones.watchQueries?.(ref, labels)
   }
 
   /** Looks for demand, forgets old records and informs the other members. */
@@ -155,11 +156,11 @@ export class Vacancies {
     this.#send(this.#unsent.splice(0), queries?.others ?? [])
   }
 
-  #hasNewDemand({ ref, vacancy, wasQueried }: Entry, wall: number): boolean {
+  #hasNewDemand({ ref, vacancy, findClient }: Entry, wall: number): boolean {
     if (!awaitsDemand(ref, vacancy, wall)) return false
     const isSubscribed =
       wall - vacancy.at >= SUBSCRIBER_GRACE_MS && this.#deps.subscriptions.hasClients(ref)
-    return isSubscribed || wasQueried?.() === true
+    return isSubscribed || findClient?.() !== undefined
   }
 
   /** Returns true if a record is old enough to be forgotten. */

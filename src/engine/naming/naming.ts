@@ -80,8 +80,14 @@ export interface NamingDeps extends AuditedWriteDeps {
   }
   /** Learns what happens to services without instances. */
   readonly statuses: () => VacancyObserver
+  readonly deletedNames: () => DeletionObserver
   /** The cluster's replication layer. Undefined on a standalone server. */
   readonly cluster: NamingCluster | undefined
+}
+
+interface DeletionObserver {
+  recordLookup(ref: ServiceRef, address: string): void
+  recordDeletion(ref: ServiceRef, by: string | undefined): void
 }
 
 interface VacancyObserver {
@@ -124,6 +130,8 @@ export class Naming {
   discover(grant: Grant<ReadService>, isSubscriber = false): RegistryService | undefined {
     const service = this.find(grant)
     this.#deps.statuses().recordLookup(grant.action.service, isSubscriber)
+    if (service === undefined)
+      this.#deps.deletedNames().recordLookup(grant.action.service, grant.address)
     return service
   }
 

@@ -1,3 +1,4 @@
+import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
 import {
@@ -19,7 +20,6 @@ import type { ImportMode } from '../../core/registry/import-mode.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
-import type { MaybePromise } from '../store/store-client.ts'
 import { prepareDeletion, type DeletionDeps } from './service-deletion.ts'
 import { withKeptMetadata } from '../../core/definitions/kept-metadata.ts'
 import type { NamingDecision } from './audited-write.ts'
@@ -43,6 +43,7 @@ interface ServiceAdminDeps extends DeletionDeps {
   readonly builder: InstanceBuilder
   readonly collisions: NameCollisions
   readonly statuses: () => { recordDeletion(ref: ServiceRef): boolean }
+  readonly deletedNames: () => { recordDeletion(ref: ServiceRef, by: string | undefined): void }
 }
 
 /** Runs `decide`, checks the limits, and stores its changes. */
@@ -180,7 +181,9 @@ export class ServiceAdmin {
     return this.#write(grant, () => {
       const service = this.#service(ref)
       if (service === undefined) {
-        return { outcome: this.#deps.statuses().recordDeletion(ref) ? 'deleted' : 'not_found' }
+        if (!this.#deps.statuses().recordDeletion(ref)) return { outcome: 'not_found' }
+        this.#deps.deletedNames().recordDeletion(ref, authorOf(grant))
+        return { outcome: 'deleted' }
       }
       if (service.instances.size > 0) return { outcome: 'not_empty' }
       return { changes: [{ kind: 'service_removed', ref }], outcome: 'deleted' }

@@ -1,3 +1,5 @@
+import { DeletedNames } from './deleted-names.ts'
+import type { DescribedChange } from '../records/described-change.ts'
 import type { HostRuleWatch } from '../drains/host-rule-watch.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import type { Audit } from '../auth/audit.ts'
@@ -83,6 +85,7 @@ export interface Queries {
   readonly nameUses: NameUseReader
   readonly changeRisks: ChangeRisks
   readonly callerQueries: CallerQueries
+  readonly deletedNames: DeletedNames
 }
 
 interface QuerySources {
@@ -187,7 +190,13 @@ export function createQueries(
 
 type NameQueries = Pick<
   Queries,
-  'records' | 'localNames' | 'nameUses' | 'changeRisks' | 'callerQueries' | 'aliasTargets'
+  | 'records'
+  | 'localNames'
+  | 'nameUses'
+  | 'changeRisks'
+  | 'callerQueries'
+  | 'aliasTargets'
+  | 'deletedNames'
 >
 
 interface NameQueryDeps
@@ -206,13 +215,18 @@ function createNameQueries(
   { clientKinds = [], records: recordSettings }: QuerySettings,
 ): NameQueries {
   const isClustered = deps.features !== undefined
-  const onChange = createRecordHistory(deps.historyWriter)
+  const writeHistory = createRecordHistory(deps.historyWriter)
+  const onChange = (change: DescribedChange, by: string | undefined): void => {
+    writeHistory(change, by)
+    deletedNames.onRecordChange(change, by)
+  }
   const lookUpName = (name: string): Answer => localNames.view().lookup(name)
   const records = new Records({ ...deps, isClustered, onChange, lookUpName }, recordSettings)
   const localNames = new LocalNames({ ...deps, store: records.store })
   const nameUses = new NameUseReader({ ...deps, records })
   trackNameArrivals({ ...deps, records })
   const nameDeps = { ...deps, records, store: records.store, localNames, nameUses }
+  const deletedNames: DeletedNames = new DeletedNames(nameDeps)
   const changeRisks = new ChangeRisks({
     ...nameDeps,
     clientKinds,
@@ -223,6 +237,7 @@ function createNameQueries(
     localNames,
     nameUses,
     changeRisks,
+    deletedNames,
     callerQueries: new CallerQueries(nameDeps),
     aliasTargets: new AliasTargets(nameDeps),
   }

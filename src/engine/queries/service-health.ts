@@ -1,3 +1,4 @@
+import { findDegradation, type Degradation } from '../../core/routing/degradation.ts'
 import type { InstanceStateCode } from '../../api/services.ts'
 import {
   emptyService,
@@ -25,6 +26,7 @@ export interface ServiceSelection {
     readonly ref: ServiceRef
     readonly statuses: ServiceStatuses
     readonly counts: InstanceCounts
+    readonly degradation: Degradation | undefined
   }[]
   /** The number of services that are not in `services`. */
   readonly omitted: Readonly<Record<Severity, number>>
@@ -58,8 +60,7 @@ export class ServiceHealthQueries {
       for (const ref of refs) {
         if (services.length >= max || skipped >= SKIPPED_MAX + before) break
         if ((severity === 'ok' && hasProblem(ref)) || !isVisible(ref)) skipped++
-        else
-          services.push({ ref, statuses: nameStatuses.statusesOf(ref), counts: this.#count(ref) })
+        else services.push(this.#describe(ref))
       }
       return services.length - before
     }
@@ -74,9 +75,15 @@ export class ServiceHealthQueries {
     return { services, omitted }
   }
 
-  #count(ref: ServiceRef): InstanceCounts {
-    const service = findService(this.#deps.registry.snapshot, ref)
-    if (service === undefined) return countStates(emptyService(ref))
+  #describe(ref: ServiceRef): ServiceSelection['services'][number] {
+    const { registry, nameStatuses } = this.#deps
+    const service = findService(registry.snapshot, ref) ?? emptyService(ref)
+    const statuses = nameStatuses.statusesOf(ref)
+    const degradation = findDegradation(service, statuses)
+    return { ref, statuses, counts: this.#count(service), degradation }
+  }
+
+  #count(service: RegistryService): InstanceCounts {
     return this.#counts.getOrInsertComputed(service, () => {
       const { superseded = 0, ...counts } = countStates(service)
       return { ...counts, well: counts.well - superseded, unhealthy: counts.unhealthy + superseded }

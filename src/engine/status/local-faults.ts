@@ -47,6 +47,7 @@ export function* readLocalFaults(
   if (networks.length > 0) yield serverFault('network_refused', '', networks.join(', '))
   yield* engine.records.listFaults()
   yield* engine.aliasTargets.listFaults()
+  yield* engine.deletedNames.listFaults()
   if (engine.probes.read().isIsolated) yield serverFault('checks_cut_off')
   if (engine.health.isIsolated) yield serverFault('clients_cut_off')
   const scraper = engine.access.refusedScraper

@@ -155,6 +155,7 @@ export interface EngineFacts {
   readonly connections: { readonly mergedBatches: { listServices(): readonly string[] } }
   readonly records: { listFaults(): Iterable<ServerFault> }
   readonly aliasTargets: { listFaults(): Iterable<ServerFault> }
+  readonly deletedNames: { listFaults(): Iterable<ServerFault> }
   readonly unencryptedConfigs: ReadonlySet<string>
   readonly bridges: { read(): Iterable<BridgeFacts> }
   readonly notifier: { readonly stats: readonly WebhookFacts[] } | undefined

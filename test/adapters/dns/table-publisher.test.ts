@@ -1,3 +1,4 @@
+import { DnsClient } from '../../../src/core/dns/message/client.ts'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { TablePublisher } from '../../../src/adapters/dns/table-publisher.ts'
@@ -357,9 +358,9 @@ test('one query makes at most 1,000 watched services hash their names per second
     observeDelay: () => undefined,
   })
   const watches = Array.from({ length: 1_500 }, (_, n) => publisher.watchQueries(ref(`${n}`), []))
-  const poll = (): number[] => watches.flatMap((wasQueried, n) => (wasQueried() ? [n] : []))
-  emptyAnswers.record(5)
-  emptyAnswers.record(1_400)
+  const poll = (): number[] => watches.flatMap((watch, n) => (watch() === undefined ? [] : [n]))
+  emptyAnswers.record(5, new DnsClient())
+  emptyAnswers.record(1_400, new DnsClient())
   expect([poll(), hashesOf.mock.calls.length]).toEqual([[5], 1_000])
   now += 1_000
   expect([poll(), hashesOf.mock.calls.length]).toEqual([[5, 1_400], 1_500])

@@ -287,6 +287,7 @@ export class HttpFixture implements AsyncDisposable {
       checkTests: this.member.checkTests,
       releases: this.member.releases,
       aliasTargets: this.member.aliasTargets,
+      deletedNames: this.member.deletedNames,
       hostQueries: this.member.hostQueries,
       changeRisks: this.member.changeRisks,
       localNames: this.member.localNames,

@@ -68,6 +68,9 @@ test.skipIf(!HAS_UNBOUND || !HAS_DIG)(
     }
     expect(await metric(server, 'cairn_dns_cache_misses_total')).toBe(NAMES)
     expect(await metric(server, 'cairn_dns_cache_hits_total')).toBe(NAMES)
+    // Only the hits count as Cairn's own latency.
+    const timed = 'cairn_dns_request_duration_seconds_count{proto="udp"}'
+    expect(await metric(server, timed)).toBe(NAMES)
     expect(dig(server, 'nope.lab.example')).toContain('status: NXDOMAIN')
     expect(dig(server, 'n1.lab.example', 'TXT')).toContain('status: NOERROR')
     const first = dig(server, 'short.lab.example')

@@ -39,10 +39,8 @@ export class StatusFixture {
       copy,
       answers: { ttl: 0, answers: 0, locality: 'only', sites: new Set(['east', 'west']) },
       zones: {
-        watchQueries:
-          ({ name }) =>
-          () =>
-            this.queried.delete(name),
+        watchQueries: (ref) => () =>
+          typeof ref !== 'string' && this.queried.delete(ref.name) ? '' : undefined,
       },
       subscriptions: { hasClients: ({ name }) => this.subscribed.has(name) },
       cutOff: { isKept: () => false, onChange: () => {} },

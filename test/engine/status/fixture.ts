@@ -100,6 +100,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       plainClients: { refused: [] },
       connections: { mergedBatches: { listServices: () => [] } },
       aliasTargets: { listFaults: () => [] },
+      deletedNames: { listFaults: () => [] },
       records: { listFaults: () => [] },
       unencryptedConfigs: new Set(),
       bridges: { read: () => [] },

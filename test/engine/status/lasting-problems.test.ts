@@ -202,6 +202,9 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   alias_broken: {
     engine: { aliasTargets: { listFaults: () => [serverFault('alias_broken', '', 'a.lan')] } },
   },
+  deleted_in_use: {
+    engine: { deletedNames: { listFaults: () => [serverFault('deleted_in_use', '', 'a.lan')] } },
+  },
   delegation_unforwarded: {
     engine: {
       aliasTargets: { listFaults: () => [serverFault('delegation_unforwarded', '', 'a.lan')] },

@@ -101,14 +101,13 @@ const deploy = await replace('cart', 'cart')
 const changeVersion = await replace('providers:shop.Stock:1.0.0:', 'providers:shop.Stock:1.1.0:')
 const changeConsumers = await replace('consumers:shop.Stock:1.0.0:', 'consumers:shop.Stock:1.1.0:')
 const retired = await workload.launch(Shop, 'coupons')
-for (const service of ['checkout', 'cart', 'coupons']) workload.query(Shop, service)
+for (const service of ['checkout', 'cart']) workload.query(Shop, service)
 const prometheus = await startWatchers(stack, cluster, folder, (line) => {
   log(`notification: ${line}`)
   notifications.push(line)
 })
 await observe('a healthy cluster', [], RECOVERY_MS)
 
-// Clients keep asking for the deleted service.
 await retired.close()
 await cluster.call('DELETE', '/nacos/v1/ns/service', { namespaceId: Shop, serviceName: 'coupons' })
 await Promise.all([restartMembers(), deploy(), changeVersion(), changeConsumers()])

@@ -1,6 +1,6 @@
 // Causes one incident, and checks that it gives one notification that names the cause, and that
 // `cairn status` and the overview name the same. Prometheus and Alertmanager run as in `alerts.ts`.
-// Each run has its own network and takes ten minutes, mostly waiting, so run several at once.
+// Each run has its own network and takes 10 to 15 minutes, mostly waiting, so run several at once.
 //
 // Usage: incidents.ts INCIDENT. Without an argument, it lists the incidents.
 // Needs root, and the Debian packages prometheus, prometheus-alertmanager, etcd-server and
@@ -26,17 +26,47 @@ interface Incident {
   readonly words: RegExp
   /** Must match the overview's JSON. Undefined if no server runs. */
   readonly overview: RegExp | undefined
+  /** Must match the output of `cairn status`, if that differs from `words`. */
+  readonly status?: RegExp
+  readonly observationMs?: number
 }
 
 /** Long enough for a follow-up alert with a `for` of five minutes. */
 const OBSERVATION_MS = 450_000
+/** Long enough for the ten minutes of a degraded service. */
+const DEGRADED_MS = 720_000
 const HOST = '127.0.1.1'
 const OTHER_HOST = '127.0.1.2'
+/** Has five services, each with another instance on `OTHER_HOST`. */
+const SPARE_HOST = '127.0.1.3'
 const UPSTREAM = '127.0.0.53'
 const FULL_DISK = { cause: fillDisk, words: /The disk o[nf] \S+ is full/, overview: /disk_full/ }
 const CRASHES = { cause: crashRepeatedly, words: /crash/, overview: /crash_loop/ }
 const INCIDENTS: Readonly<Record<string, Incident>> = {
   host: { size: 3, cause: stopHost, words: /Host 127.0.1.1 has no/, overview: /host_down/ },
+  instance: {
+    size: 3,
+    cause: () => sparePorts[0]?.close(),
+    words: /^ticket CairnServiceDegraded: api-0 .* the instance 127.0.1.3:8000 is unhealthy/,
+    status: /api-0 +degraded/,
+    overview: /some_unhealthy/,
+    observationMs: DEGRADED_MS,
+  },
+  'spare-host': {
+    size: 1,
+    cause: () => sparePorts.map((port) => port.close()),
+    words: /Host 127.0.1.3 has no/,
+    overview: /host_down/,
+    observationMs: DEGRADED_MS,
+  },
+  deleted: {
+    size: 3,
+    cause: () => cluster.run('service', 'delete', 'web-1', '--yes', '--accept-all'),
+    words: /^ticket CairnDeletedNameInUse/,
+    // Each member names the author, although only one has written the deletion.
+    status: /(?:web-1\.nacos,\s+deleted\s+by\s[^]*){3}/,
+    overview: /deleted_in_use/,
+  },
   namespace: {
     size: 1,
     cause: deregisterNamespace,
@@ -170,6 +200,8 @@ async function startWorkload(): Promise<void> {
   for (let n = 0; n < 5; n++) {
     const instances = (n < 1 ? [HOST] : [HOST, OTHER_HOST]).map((ip) => `${ip}:80`)
     await declare(`web-${n}`, { instances, check: { type: 'tcp' } })
+    const pair = [`${SPARE_HOST}:${8000 + n}`, `${OTHER_HOST}:80`]
+    await declare(`api-${n}`, { instances: pair, check: { type: 'tcp' } })
     for (const ip of n < 2 ? [HOST] : [HOST, OTHER_HOST]) {
       beating.push({ namespaceId: 'shop', serviceName: `app-${n}`, ip, port: '80' })
     }
@@ -186,6 +218,9 @@ async function startWorkload(): Promise<void> {
 
 const checkedPort = createServer((socket) => socket.destroy()).listen(80, HOST)
 createServer((socket) => socket.destroy()).listen(80, OTHER_HOST)
+const sparePorts = Array.from({ length: 5 }, (_, n) =>
+  createServer((socket) => socket.destroy()).listen(8000 + n, SPARE_HOST),
+)
 const upstream = createSocket('udp4', (query, { port, address }) => {
   // The flags of a response with NXDOMAIN.
   query.writeUInt16BE(0x81_83, 2)
@@ -205,11 +240,11 @@ const prometheus = await startWatchers(stack, cluster, makeDirectory(), (line) =
 })
 await sleep(30_000)
 console.log(`${await cluster.run('status')}\n${new Date().toISOString()} the incident begins`)
-await Promise.all([incident.cause(), sleep(OBSERVATION_MS)])
+await Promise.all([incident.cause(), sleep(incident.observationMs ?? OBSERVATION_MS)])
 
 const { stdout, stderr } = await cluster.tryRun('status')
 console.log(stdout + stderr)
-assert.match(stdout + stderr, incident.words)
+assert.match(stdout + stderr, incident.status ?? incident.words)
 if (incident.overview !== undefined) {
   assert.match(await cluster.call('GET', '/cairn/v1/overview'), incident.overview)
 }

@@ -151,7 +151,7 @@ export class BatchResponder implements WaiterHandler<WaitingQuery> {
       this.#send.begin()
       this.#fetchedFor = socket
     }
-    const { reader, counters } = this.#deps
+    const { reader } = this.#deps
     const table = this.#tableOf(socket)
     const i = table.restore(datagram, this.#send.answers)
     this.#setClient(table, i)
@@ -159,8 +159,8 @@ export class BatchResponder implements WaiterHandler<WaitingQuery> {
     const seconds = (now - started) / 1_000
     reader.enter()
     try {
-      if (this.#mayUseFastPath() && this.#answerFast(table, i)) counters.countBatch(UDP, 1, seconds)
-      else if (this.#answerInFull(table, i, seconds) === DEFERRED)
+      const isAnswered = this.#mayUseFastPath() && this.#answerFast(table, i)
+      if (!isAnswered && this.#answerInFull(table, i, seconds) === DEFERRED)
         return this.#handler.defer(this.#toQuery(query), results.map(copyResult))
       this.#spareDatagrams.push(datagram)
     } finally {

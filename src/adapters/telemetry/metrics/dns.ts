@@ -121,7 +121,7 @@ function declareDistributions(histogram: MetricCollectors<DnsStats>['histogram']
   )
   histogram(
     'cairn_dns_request_duration_seconds',
-    'Time from reading a DNS query to sending its response.',
+    'Time from reading a DNS query to sending its response, unless it waited for an upstream.',
     distributionsOf('duration', DURATION_BUCKETS),
     'proto',
   )

@@ -55,6 +55,14 @@ export function declareServiceHealthMetrics({ gauge }: MetricCollectors<ServiceS
     ...LABELS,
   )
   gauge(
+    'cairn_service_degraded',
+    'Always 1. Why a service is degraded, unless a drain or another alert explains it.',
+    degradationRows,
+    ...LABELS,
+    'reason',
+    'subject',
+  )
+  gauge(
     'cairn_name_status',
     'Always 1. The status and first reason of each DNS name of the exported services.',
     statusRows,
@@ -89,5 +97,12 @@ function* statusRows({ services }: ServiceSelection): Iterable<MetricRow> {
     for (const { extraName = '', status, reasons } of statuses) {
       yield [ref.namespace, ref.group, ref.name, extraName, status, reasons[0] ?? '', 1]
     }
+  }
+}
+
+function* degradationRows({ services }: ServiceSelection): Iterable<MetricRow> {
+  for (const { ref, degradation } of services) {
+    if (degradation === undefined) continue
+    yield [ref.namespace, ref.group, ref.name, degradation.reason, degradation.address, 1]
   }
 }

@@ -290,6 +290,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '客户端解析不到这些别名的地址。',
     '请恢复目标，或者修改、删除别名。查看目标：',
   ],
+  deleted_in_use: [
+    '客户端仍在查询已删除的名称：{detail}。',
+    '这些客户端解析不到地址。',
+    '请重新创建该名称，或者停止这些客户端。查看它原来的内容：',
+  ],
   delegation_unforwarded: [
     '客户端正在查询没有转发规则的委派域：{detail}。',
     '以 Cairn 为解析器的主机无法解析这些域名。',

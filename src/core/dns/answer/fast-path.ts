@@ -114,6 +114,7 @@ export class FastPath {
   readonly #forwardedDomains: ResponderSettings['forwardedDomains']
   readonly #views: ViewMatcher
   readonly #emptyAnswers: EmptyAnswers | undefined
+  readonly #client: DnsClient
   readonly #lookups: LookupRecorder | undefined
   /** True if the last query was for a name that is neither local nor cached. */
   #isMiss = false
@@ -137,6 +138,7 @@ export class FastPath {
     this.#cache = cache
     this.#forwardedDomains = settings.forwardedDomains
     this.#emptyAnswers = settings.emptyAnswers
+    this.#client = client
     this.#lookups = settings.callers && new LookupRecorder(settings.callers, table, client)
     // Queries with an ECS option take the full path.
     this.#views = new ViewMatcher(settings.visibility, client, new ClientSubnet([]))
@@ -169,7 +171,8 @@ export class FastPath {
     this.#isMiss = end === CACHE_MISS
     if (end <= 0) return 0
     if (this.summary.answers === 0 && !this.summary.isForwarded) {
-      if (block === 0 || isEmptyName(this.#table, block)) this.#emptyAnswers?.record(hash)
+      const isEmpty = block === 0 || isEmptyName(this.#table, block)
+      if (isEmpty) this.#emptyAnswers?.record(hash, this.#client)
     }
     return this.#finish(packet, base, query, end)
   }

@@ -43,7 +43,7 @@ import {
   ZONE_SLOTS,
 } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
-import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
+import { isEmptyName } from '../table/empty-answers.ts'
 import { NameFinder } from '../table/name-index.ts'
 import { FastVariant, VARIANT_LABELS_MAX } from './fast-variant.ts'
 import { isCanonicalName, canonicalCandidates, type NameAliases } from './name-variants.ts'
@@ -145,7 +145,8 @@ export class NameLookup {
   readonly #nameAliases: NameAliases
   readonly #variant: FastVariant
   readonly #views: ViewMatcher | undefined
-  readonly #emptyAnswers: EmptyAnswers | undefined
+  /** Gets the hash of each name that a client has asked for in vain. */
+  readonly #onEmptyAnswer: ((hash: number) => void) | undefined
   /** Scratch space for the names that a lookup derives from the queried one. */
   readonly #wildcard = new Uint8Array(264)
   readonly #wildcardView = new DataView(this.#wildcard.buffer)
@@ -163,9 +164,9 @@ export class NameLookup {
     memory: TableMemory,
     nameAliases: NameAliases,
     views?: ViewMatcher,
-    emptyAnswers?: EmptyAnswers,
+    onEmptyAnswer?: (hash: number) => void,
   ) {
-    this.#emptyAnswers = emptyAnswers
+    this.#onEmptyAnswer = onEmptyAnswer
     this.#table = memory.view
     this.#words = memory.words
     this.#finder = new NameFinder(memory)
@@ -203,9 +204,10 @@ export class NameLookup {
       this.#climbToCut(view, length, labelAt, labelCount, 0)
     }
     if (this.isIncomplete && this.#mayAppear()) this.result = LOOKUP_RESULT.NOT_READY
-    if (this.#emptyAnswers !== undefined && this.#isEmptyServiceName) {
-      this.#recordEmptyAnswer(key, view, length, labelAt, labelCount)
-    }
+    if (this.#onEmptyAnswer === undefined) return
+    if (this.#isEmptyServiceName) this.#recordEmptyAnswer(key, view, length, labelAt, labelCount)
+    else if (this.result === LOOKUP_RESULT.NO_SUCH_NAME)
+      this.#onEmptyAnswer(this.#finder.hash(view, 0, length))
   }
 
   /** Makes the last name not local, so that the client is refused. */
@@ -303,8 +305,8 @@ export class NameLookup {
     // Someone who asks for an explanation is no client of the service.
     if (startsWithWhy(key)) return
     const start = labelAt[this.selectors.countLabels(key, labelAt, labelCount)] ?? 0
-    this.#emptyAnswers?.record(this.#finder.hash(view, start, length))
-    if (this.#canonicalHash !== 0) this.#emptyAnswers?.record(this.#canonicalHash)
+    this.#onEmptyAnswer?.(this.#finder.hash(view, start, length))
+    if (this.#canonicalHash !== 0) this.#onEmptyAnswer?.(this.#canonicalHash)
   }
 
   /**

@@ -171,7 +171,9 @@ export class Responder {
     const { message, client, query } = this
     const subnet = new ClientSubnet(settings.ecsTrusted ?? [])
     this.views = new ViewMatcher(settings.visibility, client, subnet)
-    const lookup = new NameLookup(memory, settings.nameAliases, this.views, settings.emptyAnswers)
+    const { emptyAnswers } = settings
+    const onEmptyAnswer = emptyAnswers && ((hash: number) => emptyAnswers.record(hash, client))
+    const lookup = new NameLookup(memory, settings.nameAliases, this.views, onEmptyAnswer)
     this.lookup = lookup
     const { selectors } = lookup
     const deps = { table: memory.view, message, client, subnet, query, selectors }

@@ -408,15 +408,17 @@ export class ZoneTable {
    * whether or not the table holds these names.
    */
   hashesOf(ref: ServiceRef, labels: readonly string[]): readonly number[] {
-    const finder = new NameFinder(this.#writer.memory)
     const refs = [ref, ...labels.map((label) => extraNameRef(ref, label))]
     return this.#dynamic.names.flatMap(({ apex }) => {
       const forms = refs.flatMap((each) => Object.values(readableNames(each, apex.length)))
-      return [...forms, [hashLabel(ref)]].map((form) => {
-        const key = prefixName(form, apex)
-        return finder.hash(new DataView(key.buffer, key.byteOffset), 0, key.length)
-      })
+      return [...forms, [hashLabel(ref)]].map((form) => this.hashOf(prefixName(form, apex)))
     })
+  }
+
+  /** Returns the `NameFinder.hash` of a lower-case wire name. */
+  hashOf(name: Uint8Array): number {
+    const finder = new NameFinder(this.#writer.memory)
+    return finder.hash(new DataView(name.buffer, name.byteOffset), 0, name.length)
   }
 
   /**

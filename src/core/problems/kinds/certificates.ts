@@ -44,7 +44,11 @@ export const CERTIFICATE_PROBLEMS: ProblemTable<CertificateProblemFacts, Dashboa
     severity: 'error',
     meaning: 'A certificate has expired.',
     effect: 'New connections that need the certificate fail.',
-    alert: 'CairnPeerCertificateEnds',
+    alert: {
+      name: 'CairnCertificateExpired',
+      for: '1m',
+      summary: 'The certificate {subject} has expired in job {job}. cairn status names the server.',
+    },
     describe: describeExpiry,
   },
   ca_key_missing: {

@@ -1,14 +1,25 @@
 /** The problems that show when the reports of etcd and all members are compared. */
+import type {
+  ProblemSeverity,
+  CommonFacts,
+  DashboardEntry,
+  ProblemTable,
+  ProblemWording,
+} from './problem-kind.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { listNames } from '../list-names.ts'
 import { CERTIFICATE_PROBLEMS, type CertificateProblemFacts } from './certificates.ts'
-import type { CommonFacts, DashboardEntry, ProblemTable, ProblemWording } from './problem-kind.ts'
 
 const RECOVERY = 'docs/operations/cluster-recovery.md'
 
 interface DifferenceFacts {
   /** The members from which the affected members differ. */
   readonly reference: readonly string[]
+}
+
+interface Tolerance {
+  /** The number of further members that may fail. */
+  readonly toleratedFailures: number
 }
 
 /** The further facts that each problem's wording needs. */
@@ -22,12 +33,12 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   readonly member_cannot_write: unknown
   readonly member_behind: unknown
   readonly member_starting: unknown
-  readonly member_down: { readonly canRemove: boolean }
+  readonly member_down: Tolerance & { readonly canRemove: boolean }
   readonly servers_cut: unknown
   readonly member_unfit: unknown
   readonly peer_lost: unknown
   readonly two_members: unknown
-  readonly etcd_down: {
+  readonly etcd_down: Tolerance & {
     readonly host: string
     readonly responds: boolean
     readonly isListening?: boolean | undefined
@@ -71,7 +82,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnEtcdDataLost',
       for: '30s',
-      severity: 'critical',
       summary: 'etcd has lost the data of the cluster in job {job}. Writes fail.',
     },
     describe: ({ on, members }) => ({
@@ -90,7 +100,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnEtcdSplit',
       for: '1m',
-      severity: 'critical',
       summary: 'The etcds in job {job} have different data.',
     },
     describe: ({ sides }) => ({
@@ -110,7 +119,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnEtcdFull',
       for: '30s',
-      severity: 'critical',
       summary: 'etcd is full in job {job}. Writes fail.',
     },
     describe: () => ({
@@ -128,7 +136,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnWritesStalled',
       for: '30s',
-      severity: 'critical',
       summary: 'Writes time out in job {job}, although etcd has the leader {member}.',
     },
     describe: ({ on }) => ({
@@ -159,7 +166,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnMemberBehind',
       for: '1m',
-      severity: 'warning',
       summary: 'Member {member} does not receive the changes of the cluster.',
     },
     describe: ({ on }) => ({
@@ -176,7 +182,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnStartSlow',
       for: '10m',
-      severity: 'warning',
       summary: 'Member {member} has been starting for ten minutes.',
     },
     describe: ({ on }) => ({
@@ -187,7 +192,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
   },
   member_down: {
     label: 'Member is unreachable',
-    severity: 'error',
+    severity: severityOfLoss,
     meaning: "A member's server is unreachable.",
     effect: 'Clients that ask this member first must wait for another.',
     alert: 'CairnMemberDead',
@@ -210,7 +215,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnServersCut',
       for: '1m',
-      severity: 'critical',
       summary: 'The two servers of job {job} run, but cannot reach each other.',
     },
     describe: ({ on }) => ({
@@ -233,7 +237,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnMemberUnfit',
       for: '5m',
-      severity: 'warning',
       summary: 'Member {member} keeps pausing or misses changes of etcd.',
     },
     describe: ({ on }) => ({
@@ -272,7 +275,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
   },
   etcd_down: {
     label: 'etcd is unreachable',
-    severity: 'warning',
+    severity: severityOfLoss,
     meaning:
       'The etcd of a running member or a witness is unreachable, or gets no changes from a leader.',
     effect: 'The cluster tolerates fewer failures. Writes need a leader that reaches a majority.',
@@ -327,7 +330,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnEtcdNearlyFull',
       for: '5m',
-      severity: 'warning',
       summary: 'etcd uses over 80% of its quota in job {job}.',
     },
     describe: ({ on, percent, quotaMib }) => ({
@@ -344,7 +346,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnEtcdCompactionRefused',
       for: '5m',
-      severity: 'warning',
       summary: 'etcd grows quickly and refuses compaction in job {job}.',
     },
     describe: () => ({
@@ -374,7 +375,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnSettingDiffers',
       for: '15m',
-      severity: 'warning',
       summary: 'The setting {subject} differs between the members in job {job}.',
     },
     describe: (facts) => describeDifference('setting', facts),
@@ -389,7 +389,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnTlsDiffers',
       for: '15m',
-      severity: 'warning',
       summary: 'The members in job {job} differ in whether they offer or require TLS.',
     },
     describe: ({ detail }) => ({
@@ -406,7 +405,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     alert: {
       name: 'CairnZoneDiffers',
       for: '15m',
-      severity: 'warning',
       summary: 'The zone {subject} differs between the members in job {job}.',
     },
     describe: (facts) => describeDifference('zone', facts),
@@ -478,4 +476,8 @@ function describeDifference(
       `member in turn. To keep that of ${reference[0]} instead, run as root on ${on}`,
     command: syncFrom(reference),
   }
+}
+
+function severityOfLoss({ toleratedFailures }: Tolerance): ProblemSeverity {
+  return toleratedFailures > 0 ? 'warning' : 'error'
 }

@@ -17,7 +17,6 @@ export const ETCD_YAML_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnEtcdYamlOutdated',
       for: '1h',
-      severity: 'warning',
       summary: 'The etcd on {instance} rejects members that gain an IPv6 address.',
     },
     describe: ({ on }) => ({

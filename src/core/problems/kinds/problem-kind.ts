@@ -1,6 +1,9 @@
 /** The form of a row in the tables of problems. `docs/internals/extending.md` has the recipe. */
 
-/** `error` means that some requests fail now. */
+/**
+ * `error` means that users are affected now, or will be after one more failure. The alert of an
+ * error is `critical`, and that of a warning is a `warning`.
+ */
 export type ProblemSeverity = 'error' | 'warning'
 
 export interface ProblemWording {
@@ -26,7 +29,6 @@ export interface GeneratedAlert {
   readonly name: `Cairn${string}`
   /** How long the problem must last. */
   readonly for: `${number}${'s' | 'm' | 'h'}`
-  readonly severity: 'critical' | 'warning'
   /**
    * A name in braces stands for that label of the metric, and one alert fires for each value. All
    * areas have `{job}` and `{subject}`. Servers also have `{instance}`, the cluster has `{member}`,

@@ -1,10 +1,11 @@
-/** The problems of stored DNS records and their updates. */
+/** The problems of stored DNS records, their updates, and deleted names. */
 import type { DashboardEntry, ProblemTable } from './problem-kind.ts'
 
 export type RecordProblemCode =
   | 'records_unserved'
   | 'records_hidden'
   | 'alias_broken'
+  | 'deleted_in_use'
   | 'delegation_unforwarded'
   | 'zone_unfinished'
   | 'update_key_rejected'
@@ -18,7 +19,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnRecordsUnserved',
       for: '1m',
-      severity: 'critical',
       summary: 'Stored DNS records are not served on {instance}.',
     },
     describe: ({ on, detail }) => ({
@@ -35,7 +35,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnRecordsHidden',
       for: '15m',
-      severity: 'warning',
       summary: 'The zone {subject} hides stored DNS records on {instance}.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -55,13 +54,30 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnAliasBroken',
       for: '5m',
-      severity: 'warning',
       summary: 'Clients ask for an alias that does not resolve.',
     },
     describe: ({ detail }) => ({
       message: `Clients ask for aliases that loop or have no usable target: ${detail}.`,
       advice: 'Bring the target back, or change or delete the alias. For the targets',
       command: 'cairn record list',
+    }),
+  },
+  deleted_in_use: {
+    label: 'A deleted name is still in use',
+    severity: 'warning',
+    meaning:
+      'Clients keep asking for a [name that was deleted](status.md#deleted-names) within the ' +
+      'last day. Up to ten names are listed.',
+    effect: 'Those clients get no address.',
+    alert: {
+      name: 'CairnDeletedNameInUse',
+      for: '2m',
+      summary: 'Clients keep asking for a deleted name. cairn status names it, and who asks.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `Clients keep asking ${on} for a deleted name: ${detail}.`,
+      advice: 'Create the name again, or stop those clients. To see what it had',
+      command: 'cairn history',
     }),
   },
   delegation_unforwarded: {
@@ -74,7 +90,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnDelegationUnforwarded',
       for: '5m',
-      severity: 'warning',
       summary: 'Clients ask for delegated names that Cairn does not forward.',
     },
     describe: ({ on, detail }) => ({
@@ -91,7 +106,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnZoneUnfinished',
       for: '15m',
-      severity: 'warning',
       summary: 'The import of the zone {subject} has not finished.',
     },
     describe: ({ subject }) => ({
@@ -112,7 +126,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     alert: {
       name: 'CairnUpdateKeyRejected',
       for: '5m',
-      severity: 'warning',
       summary: 'DNS updates with the key {subject} are rejected.',
     },
     describe: ({ on, subject, detail }) => ({

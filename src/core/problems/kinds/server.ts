@@ -83,7 +83,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnDiskLow',
       for: '5m',
-      severity: 'warning',
       summary: 'The disk on {instance} is nearly full.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -100,7 +99,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnConntrackNearlyFull',
       for: '1m',
-      severity: 'warning',
       summary: 'The connection tracking table on {instance} is nearly full.',
     },
     describe: ({ on, detail }) => ({
@@ -118,7 +116,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnNotReady',
       for: '5m',
-      severity: 'warning',
       summary: '{instance} is running, but has not been ready for five minutes.',
     },
     describe: ({ on, detail }) => ({
@@ -164,7 +161,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnOverloaded',
       for: '30s',
-      severity: 'critical',
       summary: '{instance} is overloaded: requests time out, and dead instances may stay in DNS.',
     },
     describe: ({ on, detail }) => {
@@ -240,7 +236,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnCredentialsOutdated',
       for: '5m',
-      severity: 'warning',
       summary: 'A client of {instance} still runs with a former password or key.',
     },
     describe: ({ subject, detail }) => ({
@@ -269,7 +264,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnSignOnRoleEmpty',
       for: '15m',
-      severity: 'warning',
       summary: 'A role in oidc.roles on {instance} grants nothing.',
     },
     describe: ({ detail }) => ({
@@ -288,7 +282,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnStartBlocked',
       for: '1m',
-      severity: 'warning',
       summary: '{instance} could not start again with the files that are on its disk.',
     },
     describe: ({ on, detail }) => ({
@@ -309,7 +302,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnCertificateRefused',
       for: '5m',
-      severity: 'warning',
       summary: '{instance} refuses a new certificate file, and still uses the previous one.',
     },
     describe: ({ on, detail }) => ({
@@ -326,7 +318,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnZonesUnreadable',
       for: '1m',
-      severity: 'warning',
       summary: '{instance} cannot list its zones directory.',
     },
     describe: ({ on, detail }) => ({
@@ -344,7 +335,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnConfigUnencrypted',
       for: '5m',
-      severity: 'warning',
       summary: 'Plain text has replaced an encrypted config.',
     },
     describe: ({ subject }) => {
@@ -367,7 +357,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnInstancesMerged',
       for: '15m',
-      severity: 'warning',
       summary: 'A client of {instance} registers one address with different metadata.',
     },
     describe: ({ subject }) => {
@@ -434,7 +423,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnUpstreamDown',
       for: '5m',
-      severity: 'warning',
       summary: 'The upstream DNS server {subject} is down. The others still work.',
     },
     describe: ({ on, subject, detail, loopedDomains }) => ({
@@ -502,7 +490,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnMemberDuplicated',
       for: '1m',
-      severity: 'warning',
       summary: 'Two processes run as one member, probably from a cloned disk.',
     },
     describe: ({ subject, detail }) => ({
@@ -534,7 +521,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnJoinUnfinished',
       for: '15m',
-      severity: 'warning',
       summary: '{instance} has failed to join a cluster, and still answers from its own data.',
     },
     describe: ({ on, subject }) => ({

@@ -55,7 +55,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnHostStillDrained',
       for: '5m',
-      severity: 'warning',
       summary: '{service} has been running on the drained host {subject} for a day.',
     },
     describe: ({ ref, subject }) => ({
@@ -73,7 +72,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnMonitorRejected',
       for: '2m',
-      severity: 'warning',
       summary:
         'The health check of {service} cannot log in to {subject}. A failover to that server ' +
         'would fail.',
@@ -95,7 +93,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnMonitorBlocked',
       for: '2m',
-      severity: 'warning',
       summary: 'The database server {subject} of {service} has blocked a host of Cairn.',
     },
     describe: ({ ref, subjects }) => ({
@@ -117,7 +114,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnInstancesUnchecked',
       for: '5m',
-      severity: 'warning',
       summary: 'The health check of {service} cannot run for some instances.',
     },
     describe: ({ ref, subjects, detail }) => ({
@@ -135,7 +131,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnCheckOverruled',
       for: '5m',
-      severity: 'warning',
       summary: 'The health check of {service} passes only on some members.',
     },
     describe: ({ ref, on, subjects, detail }) => ({
@@ -154,7 +149,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnMonitorLacksGrant',
       for: '5m',
-      severity: 'warning',
       summary: 'The health check of {service} lacks a grant to see replication.',
     },
     describe: ({ ref, subjects }) => ({
@@ -172,7 +166,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnReplicaBroken',
       for: '5m',
-      severity: 'warning',
       summary: 'The replica {subject} of {service} does not follow the primary.',
     },
     describe: ({ ref, subject, cause }) => ({
@@ -191,7 +184,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnReplicaSourceUnknown',
       for: '5m',
-      severity: 'warning',
       summary: 'Cairn cannot tell which server the replica {subject} of {service} follows.',
     },
     describe: ({ ref, subjects }) => ({
@@ -212,7 +204,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnSupersededLacksWrites',
       for: '2m',
-      severity: 'warning',
       summary: 'The writable server {subject} of {service} lacks transactions of the last primary.',
     },
     describe: ({ ref, subject, detail }) => ({
@@ -232,7 +223,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     alert: {
       name: 'CairnReplicaSuperseded',
       for: '5m',
-      severity: 'warning',
       summary: 'A former primary of {service} is read-only, but does not follow the primary.',
     },
     describe: ({ ref, subject, detail, cause }) => ({

@@ -17,7 +17,6 @@ export const VIEW_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnNamespaceUnmatched',
       for: '5m',
-      severity: 'warning',
       summary: 'An entry of {subject} on {instance} applies to no namespace.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -36,7 +35,6 @@ export const VIEW_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnNetworkRefused',
       for: '15m',
-      severity: 'warning',
       summary: '{instance} keeps refusing services to a network that is not nearby.',
     },
     describe: ({ on, detail }) => ({

@@ -25,7 +25,6 @@ export const WEBHOOK_PROBLEMS: ProblemTable<Record<WebhookProblemCode, unknown>,
     alert: {
       name: 'CairnWebhookDisabled',
       for: '5m',
-      severity: 'warning',
       summary: 'The webhook {subject} is disabled, because a file cannot be read.',
     },
     describe: ({ on, subject, detail }) => ({

@@ -28,7 +28,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnZoneUnserved',
       for: '1m',
-      severity: 'critical',
       summary: 'The zone {subject} is not served on {instance}.',
     },
     describe: ({ on, subject }) => ({
@@ -45,7 +44,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnZoneSerialUnchanged',
       for: '5m',
-      severity: 'warning',
       summary: 'The zone {subject} has changed without a higher serial.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -64,7 +62,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnSecondaryDiffers',
       for: '5m',
-      severity: 'warning',
       summary: 'A secondary does not follow the zone {subject}.',
     },
     describe: ({ subject, detail, neededSerial }) => ({
@@ -92,7 +89,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnSecondaryRejected',
       for: '5m',
-      severity: 'warning',
       summary: 'The secondary {subject} cannot transfer a zone.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -110,7 +106,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnSignaturesExpiring',
       for: '5m',
-      severity: 'warning',
       summary: 'DNSSEC signatures of {subject} expire soon.',
     },
     describe: ({ on, subject, detail }) => ({
@@ -126,7 +121,6 @@ export const ZONE_PROBLEMS: ProblemTable<
     alert: {
       name: 'CairnSignaturesExpired',
       for: '1m',
-      severity: 'critical',
       summary: 'DNSSEC signatures of {subject} have expired.',
     },
     describe: ({ on, subject, detail }) => ({

@@ -1,3 +1,4 @@
+import { DnsClient } from '../../../../src/core/dns/message/client.ts'
 import { expect, test } from 'vitest'
 import { FastPath } from '../../../../src/core/dns/answer/fast-path.ts'
 import { hashLabel } from '../../../../src/core/dns/labels.ts'
@@ -28,7 +29,7 @@ function isDemand(name: string, prepare: (dns: DnsFixture) => void, isFast: bool
   buffer.set(packet)
   const view = new DataView(buffer.buffer)
   if (!isFast || fast.respond(view, 0, packet.length, buffer.length) === 0) dns.respond(packet)
-  return wasQueried()
+  return wasQueried() !== undefined
 }
 
 test.each(Object.entries(STATES))(
@@ -56,16 +57,28 @@ test.each([true, false])('NODATA from a running service is not recorded: fast=%s
 
 test('a watch sees only later queries, and hashes its names once and only after a query', () => {
   const emptyAnswers = new EmptyAnswers(new SharedArrayBuffer(EMPTY_ANSWERS_BYTES))
+  const client = new DnsClient()
   let hashings = 0
-  emptyAnswers.record(7)
-  const wasQueried = emptyAnswers.watch(() => (hashings++, [7]))
-  expect([wasQueried(), hashings]).toEqual([false, 0])
-  emptyAnswers.record(8)
-  expect(wasQueried()).toBe(false)
-  emptyAnswers.record(7 + 2 ** 16)
-  expect(wasQueried()).toBe(false)
-  emptyAnswers.record(7)
+  emptyAnswers.record(7, client)
+  const findClient = emptyAnswers.watch(() => (hashings++, [7]))
+  expect([findClient(), hashings]).toEqual([undefined, 0])
+  emptyAnswers.record(8, client)
+  expect(findClient()).toBeUndefined()
+  emptyAnswers.record(7 + 2 ** 16, client)
+  expect(findClient()).toBeUndefined()
+  emptyAnswers.record(7, client)
   const later = emptyAnswers.watch(() => [7])
-  emptyAnswers.record(8)
-  expect([wasQueried(), later(), hashings]).toEqual([true, false, 1])
+  emptyAnswers.record(8, client)
+  expect([findClient(), later(), hashings]).toEqual(['', undefined, 1])
+})
+
+test('a watch names a client of either address family', () => {
+  const emptyAnswers = new EmptyAnswers(new SharedArrayBuffer(EMPTY_ANSWERS_BYTES))
+  const watches = [1, 2].map((hash) => emptyAnswers.watch(() => [hash]))
+  const client = new DnsClient()
+  client.setV4(0xc0_a8_00_01)
+  emptyAnswers.record(1, client)
+  client.setV6(Uint8Array.from({ length: 16 }, (_, i) => (i === 0 ? 0xfd : Number(i === 15))))
+  emptyAnswers.record(2, client)
+  expect(watches.map((findClient) => findClient())).toEqual(['192.168.0.1', 'fd00::1'])
 })

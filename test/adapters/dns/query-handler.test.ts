@@ -15,7 +15,7 @@ function setUp(proto: QueryHandlerDeps['proto']) {
     ede: EDE.ROLES_UNKNOWN as number,
     respond: (): number => (responder.ede === EDE.NONE ? ANSWER_BYTES : SERVFAIL_BYTES),
   }
-  const counters = { count: vi.fn<() => void>(), add: vi.fn<() => void>() }
+  const counters = { count: vi.fn<() => void>(), countBatch: () => {}, add: vi.fn<() => void>() }
   const reader = { enter: () => undefined, leave: () => undefined }
   const deps = { proto, responder, counters, reader }
   const handler = new QueryHandler(deps as unknown as QueryHandlerDeps)

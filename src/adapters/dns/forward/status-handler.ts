@@ -22,7 +22,11 @@ export interface ForwardStatusDeps {
  * Counters that discard their input, so that diagnostic queries do not appear in the metrics of
  * client queries.
  */
-const UNCOUNTED: QueryHandlerDeps['counters'] = { count: () => undefined, add: () => undefined }
+const UNCOUNTED: QueryHandlerDeps['counters'] = {
+  count: () => undefined,
+  countBatch: () => undefined,
+  add: () => undefined,
+}
 
 /**
  * Reports a worker's forwarding state to the main thread, and resolves diagnostic queries as it

@@ -114,7 +114,7 @@ export class SimulatedSite {
         forwarding.forwardedNames,
       ),
       reader: new TableReadGuard(memory, 0),
-      counters: { count: () => {}, add: () => {} },
+      counters: { count: () => {}, countBatch: () => {}, add: () => {} },
       forwarding: {
         prepare: (...all) => forwarding.prepare(...all),
         refresh: () => forwarding.refresh(),

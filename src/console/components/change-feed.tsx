@@ -2,9 +2,12 @@ import type { ChangeJson } from '../../api/history.ts'
 import { linkTo } from '../foundation/router.ts'
 import { describeCheckError } from './check-error-texts.ts'
 import { describeEdits } from './edit-texts.ts'
+import { failureTexts } from './failure-texts.ts'
 import { feedTexts, instanceTexts, subjectTexts } from './feed-texts.ts'
 import { isNear, pairChanges, type ChangeRow } from './pair-changes.ts'
 import { Time } from './time.tsx'
+
+const NAMED_FAILURES_MAX = 3
 
 /**
  * Lists changes, newest first. With `isNamed`, each row also names the affected service, config or
@@ -32,14 +35,34 @@ export function ChangeFeed({
           <div>
             <ChangeSentence change={change} isNamed={isNamed} />
             {isCut && change === rows.at(-1) && change.count > 1 && feedTexts().orMore}
-            {change.count === 1 && change.error !== undefined && (
-              <small>{describeCheckError(change.error)}</small>
-            )}
+            <ChangeCauses change={change} />
             {change.by !== null && <small>{feedTexts().by(change.by)}</small>}
           </div>
         </li>
       ))}
     </ul>
+  )
+}
+
+/** Shows the check error behind a change. A row of several failures names the first instances. */
+export function ChangeCauses({ change }: { change: ChangeRow }) {
+  const { count, error, what, parts = [] } = change
+  if (count === 1)
+    return error === undefined ? null : <small class="failure">{describeCheckError(error)}</small>
+  if (what !== 'unhealthy') return null
+  return (
+    <>
+      {parts.map(({ instance, error: code }) => (
+        <small key={instance} class="failure">
+          {code === undefined
+            ? instance
+            : failureTexts().withCause(instance ?? '', describeCheckError(code))}
+        </small>
+      ))}
+      {parts.length > 0 && parts.length < count && (
+        <small class="failure">{failureTexts().more(count - parts.length)}</small>
+      )}
+    </>
   )
 }
 
@@ -143,7 +166,8 @@ export function mergeInstanceChanges(changes: readonly ChangeJson[]): readonly C
   for (const change of pairChanges(changes)) {
     const last = rows.at(-1)
     if (last !== undefined && isSame(last, change)) {
-      rows[rows.length - 1] = { ...last, count: last.count + change.count }
+      const parts = [...(last.parts ?? [last]), change].slice(0, NAMED_FAILURES_MAX)
+      rows[rows.length - 1] = { ...last, count: last.count + change.count, parts }
     } else rows.push(change)
   }
   return rows

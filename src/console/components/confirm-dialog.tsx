@@ -8,6 +8,8 @@ interface Question {
   readonly title: string
   readonly text: string
   readonly warnings?: readonly string[]
+  /** A page with more on the warnings. Following the link cancels the question. */
+  readonly link?: readonly [text: string, href: string] | undefined
 }
 
 export interface ConfirmOptions extends Question {
@@ -84,6 +86,13 @@ export function ConfirmDialogHost() {
       <p>{value.text}</p>
       {value.isWaiting && <progress aria-labelledby="question" />}
       <WarningList warnings={value.warnings} />
+      {value.link && (
+        <p>
+          <a class="link" href={value.link[1]} onClick={() => value.answer()}>
+            {value.link[0]}
+          </a>
+        </p>
+      )}
       <div class="actions">
         <Button text={shellTexts().cancel} onClick={() => value.answer()} />
         {value.choices.map((choice) => (

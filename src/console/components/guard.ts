@@ -53,6 +53,8 @@ export async function confirmAndSend<Result>(
 export async function confirmPreview(preview: RiskPreview, question?: Question): Promise<void> {
   const wording = question ?? riskQuestion(preview, riskTexts().proceed)
   if (wording === undefined) return
+  // Nobody should have to confirm a change only to learn that it is impossible.
+  if (preview.conflict !== undefined) throw preview.conflict
   if (!(await confirmDialog({ ...wording, warnings: describeRisks(preview) })))
     throw new CancelledError()
 }

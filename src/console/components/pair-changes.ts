@@ -6,6 +6,8 @@ const MERGE_WINDOW_MS = 10_000
 export interface ChangeRow extends ChangeJson {
   /** Set if the instance also went offline as its drain began, or online as its drain ended. */
   readonly also?: 'off' | 'on'
+  /** The first changes that the row stands for, if it merges those of several instances. */
+  readonly parts?: readonly ChangeJson[]
 }
 
 export function isNear(a: ChangeJson, b: ChangeJson): boolean {

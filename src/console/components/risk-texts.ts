@@ -26,9 +26,11 @@ const ENGLISH: Sentences = {
     `The zone ${name} would hide names of ${target ?? 'the upstream servers'}.`,
   delegation_unresolved: ({ name }) =>
     `${name} would be delegated without a forwarding rule, so hosts could not resolve it.`,
-  name_in_use: ({ name, types, clients }, lastLookup) =>
+  name_in_use: ({ name, types, clients, callingServices = [] }, lastLookup) =>
     `${name} is in use, and would ${types ? `lose ${types.join(', ')}` : 'disappear'}. ` +
-    `${clients ? `Clients: ${number(clients)}. ` : ''}Last lookup: ${lastLookup}.`,
+    (clients ? `Clients: ${number(clients)}. ` : 'Its clients are unknown, as after a restart. ') +
+    (callingServices.length > 0 ? `Services on them: ${callingServices.join(', ')}. ` : '') +
+    `Last lookup: ${lastLookup}.`,
   has_subscribers: ({ name, subscribers = [] }) =>
     `${name} would be deleted while Nacos clients subscribe to it` +
     (subscribers.length > 0 ? `: ${subscribers.join(', ')}.` : '.'),
@@ -63,9 +65,11 @@ const CHINESE: Sentences = {
     `${name} 将遮蔽 ${target} 的应答${types.length > 0 ? `，并失去 ${types.join('、')}` : ''}。`,
   hides_domain: ({ name, target }) => `区域 ${name} 将遮蔽 ${target ?? '上游服务器'} 的域名。`,
   delegation_unresolved: ({ name }) => `${name} 将被委派但没有转发规则，主机将无法解析。`,
-  name_in_use: ({ name, types, clients }, lastLookup) =>
+  name_in_use: ({ name, types, clients, callingServices = [] }, lastLookup) =>
     `${name} 仍在使用，将${types ? `失去 ${types.join('、')}` : '被删除'}。` +
-    `${clients ? `客户端：${number(clients)} 个。` : ''}最近查询：${lastLookup}。`,
+    (clients ? `客户端：${number(clients)} 个。` : '客户端未知（例如重启之后）。') +
+    (callingServices.length > 0 ? `其上运行的服务：${callingServices.join('、')}。` : '') +
+    `最近查询：${lastLookup}。`,
   has_subscribers: ({ name, subscribers = [] }) =>
     `${name} 将被删除，但仍有 Nacos 客户端订阅` +
     (subscribers.length > 0 ? `：${subscribers.join('、')}。` : '。'),

@@ -9,8 +9,13 @@ import { shortTime } from './time.tsx'
 
 const SHOWN_MAX = 20
 
-/** What a change would break. `hasFailed` is set if the server could not tell. */
-export type RiskPreview = Partial<RiskReport> & { readonly hasFailed?: boolean }
+/** What a change would break. */
+export interface RiskPreview extends Partial<RiskReport> {
+  /** Set if the server could not tell. */
+  readonly hasFailed?: boolean
+  /** The error with which the server rejects the change in the current state, if it does. */
+  readonly conflict?: Error
+}
 
 /** Awaits the server's preview of a change. Never rejects. */
 export function previewRisks(request: Promise<RiskPreview>): Promise<RiskPreview> {
@@ -18,10 +23,11 @@ export function previewRisks(request: Promise<RiskPreview>): Promise<RiskPreview
 }
 
 function toFailedPreview(error: unknown): RiskPreview {
-  // If the request is refused or the server is unreachable, the change itself says so.
+  // If the request is invalid or the server is unreachable, the change itself says so.
   // A caller may have reworded the error, and kept the original as its cause.
   const failure = error instanceof Error ? (error.cause ?? error) : error
   const status = failure instanceof ApiRequestError ? failure.status : 500
+  if (status === 409 && error instanceof Error) return { conflict: error }
   return { hasFailed: status === 429 || status >= 500 }
 }
 

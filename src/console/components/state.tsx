@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { InstanceStateCode, InstanceJson } from '../../api/services.ts'
 import { defineTexts } from '../i18n.ts'
+import { describeCause, failureTexts } from './failure-texts.ts'
 import { Icon } from './icon.tsx'
 
 export const stateTexts = defineTexts<
@@ -45,7 +46,7 @@ type InstanceState = Pick<
   'state' | 'reason' | 'isDrained' | 'isUnchecked' | 'isStaged'
 >
 
-function shownStateOf({
+export function shownStateOf({
   state,
   reason,
   isDrained,
@@ -67,6 +68,18 @@ export function StateLabel({ instance }: { instance: InstanceState }) {
       variant={`capital ${ICON_CLASSES[icon]}`}
       text={<span>{stateTexts()[state]}</span>}
     />
+  )
+}
+
+/** Shows why an instance is unhealthy, which the label of a drained or offline instance omits. */
+export function FailureNote({ failure }: Pick<InstanceJson, 'failure'>) {
+  if (failure === undefined) return null
+  const cause = describeCause(failure)
+  const isWaiting = failure.reason === 'pending' && failure.error === undefined
+  return (
+    <small class={isWaiting ? 'failure' : 'failure bad'}>
+      {isWaiting ? cause : failureTexts().unhealthy(cause)}
+    </small>
   )
 }
 

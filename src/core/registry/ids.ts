@@ -1,5 +1,6 @@
 import { isIPv4 } from '../../kernel/ip.ts'
 import { invalid, type CairnError } from '../../kernel/errors.ts'
+import type { ErrorReason } from '../../kernel/error-reasons.ts'
 import type { Brand } from '../../kernel/brand.ts'
 import type { Rng } from '../../kernel/rng.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -49,15 +50,18 @@ export const DEFAULT_CLUSTER: ClusterName = 'DEFAULT' as ClusterName
  * Returns Nacos' error for illegal characters in a parameter, verbatim including the trailing
  * newline.
  */
-export function illegalCharacters(param: string): CairnError {
+export function illegalCharacters(param: string, reason?: ErrorReason): CairnError {
   return invalid(
     `Param '${param}' is illegal, illegal characters should not appear in the param.\n`,
+    { reason },
   )
 }
 
-function checkLength(param: string, value: string, max: number): void {
+function checkLength(param: string, value: string, max: number, reason?: ErrorReason): void {
   if (value.length <= max) return
-  throw invalid(`Param '${param}' is illegal, the param length should not exceed ${max}.\n`)
+  throw invalid(`Param '${param}' is illegal, the param length should not exceed ${max}.\n`, {
+    reason,
+  })
 }
 
 /** Returns a random UUID for a namespace created without an ID, as Nacos does. */
@@ -78,8 +82,8 @@ export function parseNamespaceId(raw: string): NamespaceId {
 
 export function parseGroupName(raw: string): GroupName {
   if (raw === '' || raw === DEFAULT_GROUP) return DEFAULT_GROUP
-  checkLength('group', raw, 128)
-  if (!/^[a-zA-Z0-9\-_:.]+$/.test(raw)) throw illegalCharacters('group')
+  checkLength('group', raw, 128, 'bad_group_name')
+  if (!/^[a-zA-Z0-9\-_:.]+$/.test(raw)) throw illegalCharacters('group', 'bad_group_name')
   return raw as GroupName
 }
 
@@ -94,9 +98,9 @@ const ILLEGAL = /[\u4E00-\u9FA5\s\uD800-\uDFFF]/u
  * `@@`.
  */
 export function parseServiceName(raw: string): ServiceName {
-  checkLength('serviceName', raw, 512)
+  checkLength('serviceName', raw, 512, 'bad_service_name')
   if (raw === '' || raw.startsWith('@') || raw.includes('@@') || ILLEGAL.test(raw)) {
-    throw illegalCharacters('serviceName')
+    throw illegalCharacters('serviceName', 'bad_service_name')
   }
   return raw as ServiceName
 }
@@ -104,17 +108,18 @@ export function parseServiceName(raw: string): ServiceName {
 export function parseClusterName(raw: string): ClusterName {
   // Nearly all instances are in the default cluster, so share one string.
   if (raw === '' || raw === DEFAULT_CLUSTER) return DEFAULT_CLUSTER
-  checkLength('cluster', raw, 64)
-  if (!/^[0-9a-zA-Z\-_]+$/.test(raw)) throw illegalCharacters('cluster')
+  checkLength('cluster', raw, 64, 'bad_cluster_name')
+  if (!/^[0-9a-zA-Z\-_]+$/.test(raw)) throw illegalCharacters('cluster', 'bad_cluster_name')
   return raw as ClusterName
 }
 
 export function parseHost(raw: string): Host {
   if (isIPv4(raw)) return raw as Host
-  checkLength('ip', raw, 128)
-  if (raw === '' || ILLEGAL.test(raw)) throw illegalCharacters('ip')
+  checkLength('ip', raw, 128, 'bad_host')
+  if (raw === '' || ILLEGAL.test(raw)) throw illegalCharacters('ip', 'bad_host')
   if (/^[\d.]+$/.test(raw)) {
-    throw invalid('instance format invalid: Your IP address is spelled incorrectly')
+    const message = 'instance format invalid: Your IP address is spelled incorrectly'
+    throw invalid(message, { reason: 'bad_host' })
   }
   return raw as Host
 }

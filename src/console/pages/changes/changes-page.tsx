@@ -5,7 +5,11 @@ import { toastOnError } from '../../components/error-toast.ts'
 import { currentRoute, updateRouteQuery } from '../../foundation/router.ts'
 import { Button } from '../../components/button.tsx'
 import { SegmentedControl } from '../../components/select.tsx'
-import { ChangeSentence, mergeInstanceChanges } from '../../components/change-feed.tsx'
+import {
+  ChangeCauses,
+  ChangeSentence,
+  mergeInstanceChanges,
+} from '../../components/change-feed.tsx'
 import { Filter } from '../../components/filter.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
@@ -117,6 +121,7 @@ function ChangeList({ changes }: ChangesResponse) {
           </td>
           <td class="sentence">
             <ChangeSentence change={change} isNamed />
+            {change.what === 'unhealthy' && <ChangeCauses change={change} />}
           </td>
           <td class={`quiet ${isAddress(change.by) ? 'nowrap' : 'sentence'}`}>{change.by}</td>
         </tr>

@@ -8,7 +8,7 @@ import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
-import { StateLabel } from '../../components/state.tsx'
+import { FailureNote, StateLabel } from '../../components/state.tsx'
 import { shortTime } from '../../components/time.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { isPhone } from '../../foundation/is-mobile.ts'
@@ -24,6 +24,7 @@ import {
   drainHost,
   isHostDrained,
   isOnline,
+  namesOf,
   restoreHost,
   hostRowKey,
 } from './drain-host.ts'
@@ -85,7 +86,10 @@ export function HostPage({ host }: { host: string }) {
           )}
         </div>
       </PageHeader>
-      <div role="status">{value && !refusal && <DrainStatus {...value} />}</div>
+      <div role="status">
+        {value && !refusal && <OutageNote {...value} />}
+        {value && !refusal && <DrainStatus {...value} />}
+      </div>
       {rules.map(({ by, until, hasNoEnd }) => (
         <p key={by} class="note above">
           {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}
@@ -131,6 +135,13 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   )
 }
 
+/** Names the services that are down because their instances on this host are drained. */
+function OutageNote({ instances }: HostResponse) {
+  const missed = instances.filter(({ leavesNameDown }) => leavesNameDown)
+  if (missed.length === 0) return null
+  return <p class="note bad above">{hostTexts().leavesDown(namesOf(missed))}</p>
+}
+
 /** Shows whether the host can be stopped, based on the current states of its instances. */
 function DrainStatus({ count, instances }: HostResponse) {
   const texts = hostTexts()
@@ -150,8 +161,9 @@ function DrainStatus({ count, instances }: HostResponse) {
   // Only an administrator is certain to see every instance on the host.
   if (me.value?.isAdmin !== true) return <p class="note warn above">{texts.visibleAreOut}</p>
   const undrained = instances.filter(({ drain }) => drain === null).length
+  const hasOutage = instances.some(({ leavesNameDown }) => leavesNameDown)
   return (
-    <p class="note good above">
+    <p class={hasOutage ? 'note warn above' : 'note good above'}>
       <span>
         <b>{texts.isOut}</b> {undrained > 0 && texts.undrained(undrained)} {texts.isOutDetail}
       </span>
@@ -161,7 +173,8 @@ function DrainStatus({ count, instances }: HostResponse) {
 
 function InstanceTable({ count, instances }: HostResponse) {
   const texts = hostTexts()
-  if (count === 0) return <p class="empty-page">{texts.empty}</p>
+  if (count === 0)
+    return <p class="empty-page">{me.value?.isAdmin === true ? texts.empty : texts.noneReadable}</p>
   return (
     <>
       <VirtualTable
@@ -209,6 +222,7 @@ function Row({ instance }: { instance: HostInstanceJson }) {
       <td class="wide quiet nowrap">{isEphemeral ? ephemeral : persistent}</td>
       <td>
         <StateLabel instance={instance} />
+        <FailureNote failure={instance.failure} />
       </td>
     </tr>
   )

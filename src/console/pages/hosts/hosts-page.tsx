@@ -1,5 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import type { HostListResponse } from '../../../api/hosts.ts'
+import { me } from '../../api/me.ts'
 import { usePolling } from '../../api/use-polling.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Filter } from '../../components/filter.tsx'
@@ -22,13 +23,17 @@ export function HostsPage({ path: [host] }: { path: readonly string[] }) {
 
 function HostList() {
   const texts = hostTexts()
+  const isAdmin = me.value?.isAdmin === true
   const search = currentRoute.value.query.get('search') ?? ''
   const query = useQuery('GET /hosts', { search }, ({ subject }) => subject === 'instance')
   // Poll, because change events cover only the selected namespace.
   usePolling(query.refetch, POLL_MS)
   return (
     <>
-      <PageHeader title={texts.title} note={query.value && texts.summary(query.value.count)} />
+      <PageHeader
+        title={texts.title}
+        note={query.value && texts.summary(query.value.count, isAdmin)}
+      />
       <section class="panel">
         <div class="filters">
           <Filter label={texts.filter} hint={texts.hint} />
@@ -38,7 +43,7 @@ function HostList() {
             list.count > 0 ? (
               <HostTable {...list} />
             ) : (
-              <p class="empty-page">{search === '' ? texts.none : texts.noMatches}</p>
+              <p class="empty-page">{search === '' ? texts.none(isAdmin) : texts.noMatches}</p>
             )
           }
         </QueryResult>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
-import type { OverviewResponse } from '../../../api/overview.ts'
+import type { FailingInstanceJson, OverviewResponse } from '../../../api/overview.ts'
 import type { ClusterProblemJson } from '../../../api/cluster.ts'
+import { formatAddress, isSameHost } from '../../../kernel/address.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { problemTexts } from '../cluster/problem-texts.ts'
 import { servicesTexts } from '../service-list/texts.ts'
@@ -10,6 +11,7 @@ import { usePolling } from '../../api/use-polling.ts'
 import { linkTo, namespaceId } from '../../foundation/router.ts'
 import { Button } from '../../components/button.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'
+import { describeCause, failureTexts } from '../../components/failure-texts.ts'
 import { feedTexts } from '../../components/feed-texts.ts'
 import { Icon } from '../../components/icon.tsx'
 import { NamespaceTag } from '../../components/namespace-tag.tsx'
@@ -22,6 +24,7 @@ import { CanariesPanel } from './canaries-panel.tsx'
 import { ConnectPanel } from './connect-panel.tsx'
 import { countByStatus, headlineOf } from './headline.ts'
 import { MembersPanel, useCluster } from './members-panel.tsx'
+import { problemLinkOf } from './problem-link.ts'
 import { isServiceProblem, overviewTexts, type ServiceProblem } from './texts.ts'
 import { fillText } from '../../components/fill-text.ts'
 
@@ -30,6 +33,7 @@ const CHANGES_MAX = 100
 const RECENT_CHANGES = 10
 /** The number of problems listed before the user expands the list. */
 const PROBLEMS_MAX = 8
+const HOST_FAILURES_MAX = 5
 
 /**
  * The start page, with the status and the problems of all namespaces. Only the recent changes are
@@ -138,7 +142,11 @@ function ProblemList({ overview }: { overview: OverviewResponse }) {
       </header>
       <ul class="todo">
         {overview.problems.map((problem) => (
-          <ProblemItem key={problem.message + problem.command} problem={problem} />
+          <ProblemItem
+            key={problem.message + problem.command}
+            problem={problem}
+            failures={listHostFailures(problem, problems)}
+          />
         ))}
         {visible.map((problem) => (
           <ServiceItem
@@ -159,7 +167,14 @@ function ProblemList({ overview }: { overview: OverviewResponse }) {
   )
 }
 
-function ProblemItem({ problem }: { problem: ClusterProblemJson }) {
+interface ProblemProps {
+  readonly problem: ClusterProblemJson
+  /** The failures behind the problem. They replace the command that would show them. */
+  readonly failures: readonly string[]
+}
+
+function ProblemItem({ problem, failures }: ProblemProps) {
+  const { path, query, subject } = problemLinkOf(problem)
   const [message, effect, advice] = problemTexts().describe(problem)
   const level = problem.severity === 'error' ? 'bad' : 'warn'
   return (
@@ -171,11 +186,18 @@ function ProblemItem({ problem }: { problem: ClusterProblemJson }) {
         <b>{message}</b>
       </div>
       <p>
-        {effect} {advice} <Copyable text={problem.command} isShown />
+        {effect}{' '}
+        {failures.length > 0 ? (
+          <FailureList lines={failures.slice(0, HOST_FAILURES_MAX)} total={failures.length} />
+        ) : (
+          <>
+            {advice} <Copyable text={problem.command} isShown />
+          </>
+        )}
       </p>
-      <a class="button small" href={detailsLinkOf(problem)}>
+      <a class="button small" href={linkTo(path, query)}>
         {overviewTexts().details}
-        <span class="hidden">: {[...problem.subjects, ...problem.members][0]}</span>
+        <span class="hidden">: {subject}</span>
       </a>
     </li>
   )
@@ -183,7 +205,7 @@ function ProblemItem({ problem }: { problem: ClusterProblemJson }) {
 
 function ServiceItem({ problem }: { problem: ServiceProblem }) {
   const texts = overviewTexts()
-  const { code, level, namespace, group, name, since } = problem
+  const { code, level, namespace, group, name, since, count, failing = [] } = problem
   const { summary, detail } = texts.problems[code]
   const isEmpty = code === 'no_instance'
   const link = linkTo(['services', group ?? '', name ?? ''], { namespace: namespace ?? '' })
@@ -204,6 +226,7 @@ function ServiceItem({ problem }: { problem: ServiceProblem }) {
       </div>
       <p>
         {since !== null && !isEmpty && texts.since(shortTime(since, true))} {detail(problem)}
+        <FailureList lines={failing.map((instance) => describeFailing(instance))} total={count} />
       </p>
       <a class="button small" href={link}>
         {texts.details}
@@ -213,18 +236,36 @@ function ServiceItem({ problem }: { problem: ServiceProblem }) {
   )
 }
 
-/** Returns the link to the page that explains a problem. */
-function detailsLinkOf({
-  code,
-  area,
-  subjects,
-  services: [service] = [],
-}: ClusterProblemJson): string {
-  if (code === 'host_down') return linkTo(['hosts', ...subjects])
-  if (area === 'service' && service !== undefined) {
-    return linkTo(['services', service.group, service.name], { namespace: service.namespace })
-  }
-  if (/^(?:bridge|webhook)_/.test(code)) return linkTo(['integrations'])
-  const isDns = /^(?:zone_broken|zone_unserved|upstream_down|forwarding_down)$/.test(code)
-  return linkTo([isDns ? 'dns' : 'cluster'])
+/** Lists unhealthy instances with their causes. `total` also counts those that are not listed. */
+function FailureList({ lines, total }: { lines: readonly string[]; total: number }) {
+  return (
+    <>
+      {lines.map((line) => (
+        <span key={line} class="failure">
+          {line}
+        </span>
+      ))}
+      {lines.length > 0 && total > lines.length && (
+        <span class="failure">{failureTexts().more(total - lines.length)}</span>
+      )}
+    </>
+  )
+}
+
+function describeFailing(instance: FailingInstanceJson, prefix = ''): string {
+  const address = formatAddress(instance.ip, instance.port)
+  return failureTexts().withCause(prefix + address, describeCause(instance))
+}
+
+/** Describes the unhealthy instances of a host that is down, as far as the services list them. */
+function listHostFailures(
+  { code, subjects }: ClusterProblemJson,
+  services: readonly ServiceProblem[],
+): readonly string[] {
+  if (code !== 'host_down') return []
+  return services.flatMap(({ name, failing = [] }) =>
+    failing
+      .filter(({ ip }) => isSameHost(ip, subjects[0] ?? ''))
+      .map((instance) => describeFailing(instance, `${name} `)),
+  )
 }

@@ -57,6 +57,9 @@ const subjectZh = ({ extraName }: Problem): string =>
 
 const isInDemand = ({ reasons }: Problem): boolean => reasons?.[0] === 'in_demand'
 
+const hasFailedCheck = ({ failing = [] }: Problem): boolean =>
+  failing.some(({ error }) => error !== undefined)
+
 const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
   no_instance: {
     summary: (problem) => {
@@ -84,7 +87,10 @@ const PROBLEMS_EN: Readonly<Record<Code, ProblemTexts>> = {
     detail: (problem) => reasonsOf(problem, '.'),
   },
   starting: {
-    summary: () => '{name} is waiting for its first health check',
+    summary: (problem) =>
+      hasFailedCheck(problem)
+        ? '{name} fails its first health checks'
+        : '{name} is waiting for its first health check',
     detail: () => 'DNS returns no addresses yet.',
   },
   unhealthy: {
@@ -120,7 +126,8 @@ const PROBLEMS_ZH: Readonly<Record<Code, ProblemTexts>> = {
     detail: (problem) => reasonsOf(problem, '。'),
   },
   starting: {
-    summary: () => '{name} 正在等待首次健康检查',
+    summary: (problem) =>
+      hasFailedCheck(problem) ? '{name} 未通过首次健康检查' : '{name} 正在等待首次健康检查',
     detail: () => 'DNS 暂无可返回的地址。',
   },
   unhealthy: {

@@ -7,6 +7,7 @@ import type {
 import { ApiRequestError, callRoute, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
+import { describeCause } from '../../components/failure-texts.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { shortTime } from '../../components/time.tsx'
 import {
@@ -66,6 +67,13 @@ export async function confirmAndReinstate(
   const [, ip, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
   const request = callRoute('DELETE /service/superseded', { ...serviceId, ip, port })
   if (await toastOnError(request)) toast(reinstated(address))
+}
+
+/** Adds to the message of an instance's return that the instance is unhealthy, if it is. */
+function withFailure(text: string, { failure }: InstanceJson): string {
+  return failure === undefined
+    ? text
+    : `${text} ${serviceTexts().isUnhealthy(describeCause(failure))}`
 }
 
 /** Operator actions on a service's instances. Each shows a toast, with an undo where possible. */
@@ -133,14 +141,15 @@ export class InstanceActions {
       (guard) => sendReturn(this.#serviceId, instance, guard),
       { title, text, confirmText: texts.returnToService },
     )
-    if (await this.#run(request)) toast(texts.isOnline(address))
+    if (await this.#run(request)) toast(withFailure(texts.isOnline(address), instance))
   }
 
   async undrain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
     const preview = await previewEdit(this.#serviceId, instance, { undrain: true })
     const request = this.#confirmAndAct(instance, 'undrain', preview, texts.returnToService)
-    if (await this.#run(request)) toast(texts.undrained(formatInstanceEndpoint(instance)))
+    if (await this.#run(request))
+      toast(withFailure(texts.undrained(formatInstanceEndpoint(instance)), instance))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
@@ -161,7 +170,7 @@ export class InstanceActions {
 
   async clearOverride(instance: InstanceJson): Promise<void> {
     const override = ownOverrideOf(instance)
-    const lines = override ? describeOverride(override) : []
+    const lines = override ? describeOverride(override, instance) : []
     await confirmAndClearOverride(this.#serviceId, instance, lines)
     this.#refetch()
   }

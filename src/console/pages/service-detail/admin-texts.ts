@@ -34,6 +34,11 @@ export const adminTexts = defineTexts(
     addresses: 'Addresses',
     addressesDetail: 'Leave this empty if the application registers itself with a Nacos client.',
     invalidAddress: (text: string) => `${text} is not HOST:PORT.`,
+    sameNameTitle: (other: string) => `${other} already exists`,
+    sameNameText: (name: string, dns: string) =>
+      `DNS ignores case, so only one of the two services can have the name ${dns}. If you create ` +
+      `${name}, either service may be left with a generated name that begins with h--.`,
+    createAnyway: 'Create anyway',
     group: 'Group',
     followPrimary: 'This is a replicated database: DNS returns only the primary',
     deleteService: 'Delete service',
@@ -47,6 +52,7 @@ export const adminTexts = defineTexts(
     hasLiveInstances:
       'The service has ephemeral or imported instances, which would recreate it. ' +
       'Stop their applications first.',
+    showCallers: 'Show all callers',
     delete: 'Delete',
     serviceDeleted: (name: string) => `Service ${name} deleted.`,
     addInstance: 'Add instance',
@@ -83,6 +89,11 @@ export const adminTexts = defineTexts(
     addresses: '地址',
     addressesDetail: '如果应用通过 Nacos 客户端自行注册，请留空。',
     invalidAddress: (text) => `${text} 不是“主机:端口”格式。`,
+    sameNameTitle: (other) => `${other} 已存在`,
+    sameNameText: (name, dns) =>
+      `DNS 不区分大小写，两个服务中只有一个能使用域名 ${dns}。` +
+      `如果创建 ${name}，其中一个服务将只有以 h-- 开头的自动生成的域名。`,
+    createAnyway: '仍然创建',
     group: '分组',
     followPrimary: '这是主从数据库：DNS 只返回主库',
     deleteService: '删除服务',
@@ -90,6 +101,7 @@ export const adminTexts = defineTexts(
     deleteText: '服务的设置和元数据会一并删除。实例再次注册时会重新创建此服务。',
     deleteInstances: (count) => `${number(count)} 个持久化实例将不经摘流，立即从 DNS 中移除。`,
     hasLiveInstances: '此服务有临时实例或导入的实例，它们会重新创建服务。请先停止对应的应用。',
+    showCallers: '查看全部调用方',
     delete: '删除',
     serviceDeleted: (name) => `${name} 已删除。`,
     addInstance: '添加实例',
@@ -149,7 +161,7 @@ export const detailTexts = defineTexts(
       'A connected gRPC client holds the instance, so it stays until that client stops. ' +
       'Draining removes it from DNS. Taking it offline also hides it from Nacos clients.',
     removeOverrideTitle: (address: string) => `Remove the override of ${address}?`,
-    removeOverrideText: (values: string) => `The client's own values replace these: ${values}`,
+    removeOverrideText: (values: string) => `The registered values replace these: ${values}`,
     offlineUntilRestart:
       'Offline only for this registration. If the application restarts and registers again, ' +
       'it can receive traffic.',
@@ -192,7 +204,7 @@ export const detailTexts = defineTexts(
       '该实例的 gRPC 客户端仍保持连接，客户端停止前实例会一直保留。' +
       '摘流可将其从 DNS 中移除；下线后 Nacos 客户端也不再使用它。',
     removeOverrideTitle: (address) => `取消 ${address} 的覆盖？`,
-    removeOverrideText: (values) => `以下值将恢复为客户端上报的值：${values}`,
+    removeOverrideText: (values) => `以下值将恢复为注册时的值：${values}`,
     offlineUntilRestart: '下线仅对本次注册有效。应用重启并重新注册后，可能再次接收流量。',
     keepOffline: '重启后保持下线',
     offlineUntil: (time) => `${time} 之前保持下线，应用重启也不受影响。`,

@@ -4,6 +4,7 @@ import { SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
+import { userErrorMessage } from '../../components/error-toast.ts'
 import { FormDialog } from '../../components/form-dialog.tsx'
 import { useEdit } from '../../components/use-edit.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -105,7 +106,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       name="canary"
       title={texts.titles[action](selector)}
       confirmText={texts[action]}
-      isReady={preview !== undefined}
+      isReady={preview !== undefined && preview.conflict === undefined}
       // The server computes the new split, so the action stands in for the edited value.
       save={() => edit.save({ split: action }, (_, from) => send(from))}
       onClose={onClose}
@@ -115,6 +116,11 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
         <p class="quiet">{texts.healthy(own.length, service.well - own.length)}</p>
       )}
       <WarningList warnings={describeRisks(preview)} />
+      {preview?.conflict && (
+        <p class="note bad" role="alert">
+          {userErrorMessage(preview.conflict)}
+        </p>
+      )}
       {owners.length > 0 && <p class="note warn">{texts.owned(owners.join(', '))}</p>}
     </FormDialog>
   )

@@ -10,6 +10,7 @@ import { CheckFields } from './check-fields.tsx'
 import { fieldsOf, toCheck, toCheckForm, type Check } from './check-form.ts'
 import { CheckResult } from './check-results.tsx'
 import { checkTexts } from './check-texts.ts'
+import { describeInvalidField, rejectInvalidField } from './check-validation.ts'
 import { CheckboxField, SelectField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { OwnerWarning, policyOwners } from './owners.tsx'
@@ -57,6 +58,7 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   const save = async (): Promise<void> => {
     const isTaken = stored.cluster === '' && taken.includes(params.clusterName ?? '')
     if (isTaken) throw new Error(texts.clusterExists)
+    rejectInvalidField(check)
     await edit.save({ ...toFields({ ...stored, check }), ...check }, (fields, from) => {
       const { hasPassword: _, ...merged } = fields
       // The options of different types cannot be combined.
@@ -189,8 +191,10 @@ function CheckTest({ params, check, needsRole }: TestProps) {
   const status = useRef<HTMLDivElement>(null)
   const run = async (): Promise<void> => {
     const [, bracketed, plain, port] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(address.trim()) ?? []
-    if (address.trim() !== '' && port === undefined) {
-      setLast({ input, outcome: texts.invalidAddress })
+    const isBadAddress = address.trim() !== '' && port === undefined
+    const mistake = isBadAddress ? texts.invalidAddress : describeInvalidField(check)
+    if (mistake !== undefined) {
+      setLast({ input, outcome: mistake })
       return
     }
     setBusy(true)

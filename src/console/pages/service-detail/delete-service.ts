@@ -1,6 +1,6 @@
 import type { ServiceDeletionResponse, ServiceResponse } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
-import { deferredGoTo } from '../../foundation/router.ts'
+import { deferredGoTo, linkTo } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmAndSend } from '../../components/guard.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -22,7 +22,7 @@ export async function confirmAndDeleteService(
     toast(texts.hasLiveInstances)
     return
   }
-  const { serviceName } = serviceId
+  const { groupName, serviceName } = serviceId
   const navigate = deferredGoTo()
   const removal = instances.length === 0 ? '' : `${texts.deleteInstances(instances.length)} `
   const names = owners.map(({ name }) => name)
@@ -31,7 +31,12 @@ export async function confirmAndDeleteService(
   const send = (options: ApiParams): Promise<ServiceDeletionResponse> =>
     callRoute('DELETE /service', { ...serviceId, ...options })
   const preview = await previewRisks(send({ dryRun: true }))
-  const question = { title, text, confirmText: texts.delete }
+  const hasCallers = preview.risks?.some(
+    ({ kind }) => kind === 'name_in_use' || kind === 'has_subscribers',
+  )
+  const callersTab = linkTo(['services', groupName, serviceName, 'clients'])
+  const link = hasCallers ? ([texts.showCallers, callersTab] as const) : undefined
+  const question = { title, text, link, confirmText: texts.delete }
   if (!(await toastOnError(confirmAndSend(preview, send, question)))) return
   toast(texts.serviceDeleted(serviceName))
   navigate(['services'])

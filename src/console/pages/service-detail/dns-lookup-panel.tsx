@@ -19,8 +19,7 @@ export function DnsLookupPanel({ service }: { service: ServiceResponse }) {
   const [type, setType] = useState<string>('A')
   const { dns, instances } = service
   const query = useQuery('GET /dns/explain', { name: dns, type, limit: 0 }, 'once')
-  // Refetch when the instances change, because the end of a drain alters the answer without an
-  // event.
+  // The answer follows from the service, so reload them together.
   const lastInstances = useRef(instances)
   useEffect(() => {
     if (lastInstances.current === instances) return

@@ -50,12 +50,16 @@ export function lastInstanceWarning({ well }: ServiceWithSubscribers): string | 
 
 /**
  * Calls `refetch` when a drain reaches its next stage: the instance leaves DNS answers, or
- * cached answers expire. The server sends no event at these times.
+ * cached answers expire. The server sends no event for the second stage, which changes nothing
+ * that it stores, and none for either stage in another namespace.
  */
-export function useRefetchAtDeadline(instances: readonly DrainState[], refetch: () => void): void {
+export function useRefetchAtDeadline(
+  instances: readonly DrainState[] | undefined,
+  refetch: () => void,
+): void {
   useEffect(() => {
     const now = serverNow()
-    const waits = instances.flatMap((instance) => {
+    const waits = (instances ?? []).flatMap((instance) => {
       const { drain } = instance
       if (drain === null || isClearOfCaches(instance)) return []
       const isOut = Date.parse(drain.outAt) <= now

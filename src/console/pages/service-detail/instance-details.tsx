@@ -12,7 +12,7 @@ import {
   instanceParamsOf,
   type ServiceIdParams,
 } from './instance-params.ts'
-import { describeOverride } from './override-note.tsx'
+import { describeOverride, ownOverrideOf } from './override-note.tsx'
 import { findSharedOwner, instanceOwners, OwnerMark } from './owners.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
 
@@ -60,7 +60,8 @@ export function InstanceTags({ service, instance }: Props) {
 export function InstanceDetails(props: Props & { serviceId: ServiceIdParams }) {
   const { serviceId, service, instance } = props
   const texts = detailTexts()
-  const { ip, cluster, isEphemeral, heardAt, override, metadata } = instance
+  const { ip, cluster, isEphemeral, heardAt, metadata } = instance
+  const override = ownOverrideOf(instance)
   const role = roleOf(service, instance)
   const pairs = Object.entries(metadata)
   return (
@@ -73,7 +74,7 @@ export function InstanceDetails(props: Props & { serviceId: ServiceIdParams }) {
       <Property name={texts.override}>
         {override && (
           <ul>
-            {describeOverride(override).map((line) => (
+            {describeOverride(override, instance).map((line) => (
               <li key={line}>{line}</li>
             ))}
             {override.scope === 'address' && <li class="quiet">{texts.addressScope}</li>}

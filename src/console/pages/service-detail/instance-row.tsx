@@ -11,7 +11,7 @@ import { Copyable } from '../../components/copyable.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { Menu } from '../../components/menu.tsx'
 import { denialTexts } from '../../components/denial-texts.ts'
-import { StateLabel } from '../../components/state.tsx'
+import { FailureNote, StateLabel } from '../../components/state.tsx'
 import { shortTime, Time } from '../../components/time.tsx'
 import { answerReasonTexts } from '../dns/reason-texts.ts'
 import type { InstanceActions } from './actions.ts'
@@ -37,10 +37,12 @@ interface Props {
   /** The instance's share of DNS answers, including unsaved weight edits. */
   readonly share: number
   readonly weight: number
+  /** The text of the weight field, if it is no valid weight. */
+  readonly invalidText: string | undefined
   readonly mayWrite: boolean
   /** Converts a desired share of DNS answers (0 to 1) into the weight that the instance needs. */
   readonly weightFor: (share: number) => number
-  readonly onWeightChange: (weight: number | undefined) => void
+  readonly onWeightChange: (weight: number | string) => void
   /** Saves all edited weights. */
   readonly onSave: () => void
   /** Opens the instance's metadata dialog. */
@@ -51,7 +53,7 @@ interface Props {
 }
 
 export function InstanceTableRow(props: Props) {
-  const { service, instance, actions, share, weight, mayWrite, onEdit } = props
+  const { service, instance, actions, share, weight, invalidText, mayWrite, onEdit } = props
   const { weightFor, onWeightChange, onSave, details, onToggle } = props
   const texts = serviceTexts()
   const address = formatInstanceEndpoint(instance)
@@ -63,7 +65,9 @@ export function InstanceTableRow(props: Props) {
   const hasMore = note !== undefined || isOfflineByOverride(instance) || details !== false
   // On phones the weight field has no column of its own.
   const field = (
-    <WeightField {...{ address, weight, mayWrite, weightFor, onWeightChange, onSave }} />
+    <WeightField
+      {...{ address, weight, invalidText, mayWrite, weightFor, onWeightChange, onSave }}
+    />
   )
   return (
     <>
@@ -81,7 +85,9 @@ export function InstanceTableRow(props: Props) {
         </td>
         <td class="nowrap">
           <StateLabel instance={instance} />{' '}
-          <small class="narrow faint">{texts.since(<Time at={instance.since} />)}</small>
+          <small class="narrow faint">{texts.since(<Time at={sinceOf(instance)} />)}</small>
+          {/* The note below the row has the cause of an instance that should get traffic. */}
+          {instance.state !== 'unhealthy' && <FailureNote failure={instance.failure} />}
         </td>
         <td class="narrow">{!isPhone.value && field}</td>
         <td class="narrow">
@@ -309,10 +315,16 @@ function ActionButton({
   )
 }
 
+/** Returns when an instance's state began. A failure may have begun during an earlier drain. */
+function sinceOf({ state, failure, since }: InstanceJson): string {
+  return state === 'unhealthy' ? (failure?.since ?? since) : since
+}
+
 /** Returns a note on why DNS omits the instance and what happens next, or undefined. */
 function noteOf(instance: InstanceJson, warning: string | undefined) {
   const texts = instanceNoteTexts()
-  const { reason, refused, since, heardAt, removedAt, drain, error } = instance
+  const { reason, refused, heardAt, removedAt, drain, error } = instance
+  const since = sinceOf(instance)
   if (drain !== null) return noteOfDrain(instance, drain, warning)
   if (reason === 'silent') {
     const times = [bold(heardAt), bold(removedAt)] as const

@@ -1,11 +1,13 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
+import type { ApiRequestError } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'
+import { userErrorMessage } from '../../components/error-toast.ts'
 import { feedTexts } from '../../components/feed-texts.ts'
 import { Icon } from '../../components/icon.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
@@ -15,7 +17,6 @@ import { registerCommand } from '../../components/shell-words.ts'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { InstanceActions } from './actions.ts'
 import { DnsLookupPanel } from './dns-lookup-panel.tsx'
-import { useRefetchAtDeadline } from './drain-safety.ts'
 import { InstanceTableRow } from './instance-row.tsx'
 import { MetadataDialog, ServiceMetadata } from './metadata.tsx'
 import { InstanceDetails } from './instance-details.tsx'
@@ -31,19 +32,18 @@ import {
 } from './routing-notes.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
 import type { InstancesTabProps } from './instance-params.ts'
-import { previewShares, editsSince, weightForShare, type WeightDraft } from './weight-shares.ts'
+import { useSharePreview, useWeightDraft } from './use-weight-draft.ts'
+import { weightForShare } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
 import { LookupExamples } from './lookup-examples.tsx'
 import { affectsService, instanceRowKey } from './instance-params.ts'
 
 const RECENT_CHANGES = 8
-const NO_DRAFT: WeightDraft = new Map()
 
 export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
   const texts = serviceTexts()
   const { serviceName, groupName, namespaceId } = serviceId
   const changes = useQuery('GET /changes', { ...serviceId, limit: 50 }, affectsService(serviceId))
-  useRefetchAtDeadline(service.instances, refetch)
   return (
     <div class="columns with-side">
       <div class="stack">
@@ -100,10 +100,9 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
     () => new InstanceActions(serviceId, service, refetch, put),
     [serviceId, service],
   )
-  const { draft, setWeight, save, discard } = useWeightDraft(actions)
-  const shareOf = useMemo(() => previewShares(service, draft), [service, draft])
   const { instances } = service
-  const total = totalInstances(service)
+  const { draft, invalidTexts, setWeight, ...editing } = useWeightDraft(actions, instances)
+  const { shareOf, refusal } = useSharePreview(serviceId, instances, draft)
   return (
     <>
       <SharedOwnerNote service={service} />
@@ -117,15 +116,14 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
           isHigh={() => true}
           row={(instance) => (
             <InstanceTableRow
-              service={service}
-              instance={instance}
-              actions={actions}
+              {...{ service, instance, actions }}
               share={shareOf(instance)}
               weight={draft.get(instanceRowKey(instance)) ?? instance.weight}
+              invalidText={invalidTexts.get(instanceRowKey(instance))}
               mayWrite={mayWriteServices.value}
-              weightFor={(part) => weightForShare(service, draft, instance, part)}
+              weightFor={(part) => weightForShare(instances, draft, shareOf, instance, part)}
               onWeightChange={(weight) => setWeight(instance, weight)}
-              onSave={() => void save()}
+              onSave={() => void editing.save()}
               onEdit={() => setEdited(instance)}
               details={
                 isExpanded(instance) && <InstanceDetails {...{ serviceId, service, instance }} />
@@ -137,7 +135,9 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
           )}
         />
       </div>
-      {total > instances.length && <p class="foot">{texts.onlyFirst(instances.length)}</p>}
+      {totalInstances(service) > instances.length && (
+        <p class="foot">{texts.onlyFirst(instances.length)}</p>
+      )}
       {edited !== undefined && (
         <MetadataDialog
           {...{ serviceId, refetch }}
@@ -150,7 +150,9 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
       <OwnerWarning
         owners={instances.filter((row) => draft.has(instanceRowKey(row))).flatMap(instanceOwners)}
       />
-      {draft.size > 0 && <UnsavedWeightsBar save={save} discard={discard} />}
+      {(draft.size > 0 || editing.hasInvalid) && (
+        <UnsavedWeightsBar {...editing} refusal={refusal} />
+      )}
     </>
   )
 }
@@ -167,35 +169,28 @@ function tableHeads() {
   ] as const
 }
 
-/** Holds the weights that the user has edited but not saved. */
-function useWeightDraft(actions: InstanceActions) {
-  const [draft, setDraft] = useState(NO_DRAFT)
-  // The weights at the start of each edit. An edited field hides any later change by somebody else.
-  const [seen] = useState(() => new Map<string, number>())
-  const setWeight = (instance: InstanceJson, weight: number | undefined): void => {
-    const key = instanceRowKey(instance)
-    if (!draft.has(key)) seen.set(key, instance.weight)
-    const next = new Map(draft)
-    if (weight === undefined || weight === instance.weight) next.delete(key)
-    else next.set(key, weight)
-    setDraft(next)
-  }
-  const save = async (): Promise<void> => {
-    if (draft.size === 0 || !(await actions.saveWeights(draft, seen, () => seen.clear()))) return
-    for (const [key, weight] of draft) seen.set(key, weight)
-    setDraft((now) => editsSince(draft, now))
-  }
-  return { draft, setWeight, save, discard: () => setDraft(NO_DRAFT) }
+interface BarProps {
+  readonly hasInvalid: boolean
+  /** Why the server has not computed the preview, if it has not. */
+  readonly refusal: ApiRequestError | undefined
+  readonly save: () => Promise<void>
+  readonly discard: () => void
 }
 
-function UnsavedWeightsBar({ save, discard }: { save: () => Promise<void>; discard: () => void }) {
+function UnsavedWeightsBar({ hasInvalid, refusal, save, discard }: BarProps) {
   const texts = serviceTexts()
+  const obstacle = hasInvalid ? texts.correctWeights : undefined
   return (
     <div class="foot">
-      <span>{texts.preview}</span>
+      <span>{obstacle ?? (refusal === undefined ? texts.preview : userErrorMessage(refusal))}</span>
       <span class="actions end">
         <Button variant="small" text={texts.discard} onClick={discard} />
-        <Button variant="small main" text={texts.saveWeights} onClick={save} />
+        <Button
+          variant="small main"
+          text={texts.saveWeights}
+          disabledReason={obstacle}
+          onClick={save}
+        />
       </span>
     </div>
   )

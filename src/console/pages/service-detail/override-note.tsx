@@ -2,18 +2,22 @@ import type { InstanceJson, OverrideJson } from '../../../api/services.ts'
 import { shortTime } from '../../components/time.tsx'
 import { serviceTexts } from './texts.tsx'
 
+/** The metadata keys with which the server shows an instance's drains to Nacos clients. */
+export const DRAIN_MARKS: ReadonlySet<string> = new Set(['host-drain', 'instance-drain'])
+
 /**
  * Shows which operator overrode an instance's weight, enabled flag or metadata. The tooltip lists
- * each overridden value beside the value that the client registered.
+ * each overridden value beside the value that was registered. A persistent instance usually has no
+ * client whose values could be overridden, so it is called edited.
  */
 export function OverrideNote({ instance }: { readonly instance: InstanceJson }) {
-  const { override } = instance
+  const override = ownOverrideOf(instance)
   if (override === undefined || override === null) return null
-  const { setBy } = serviceTexts()
+  const { setBy, editedBy } = serviceTexts()
   return (
     <div>
-      <small class="faint" title={describeOverride(override).join('\n')}>
-        {setBy(override.by)}
+      <small class="faint" title={describeOverride(override, instance).join('\n')}>
+        {(instance.isEphemeral ? setBy : editedBy)(override.by)}
       </small>
     </div>
   )
@@ -22,9 +26,13 @@ export function OverrideNote({ instance }: { readonly instance: InstanceJson }) 
 type Override = Pick<OverrideJson, 'set' | 'ends'> & Partial<Pick<OverrideJson, 'client'>>
 type FieldValue = string | number | boolean | null | undefined
 
-/** Returns one line of text per overridden field, with the client's value if that is known. */
-export function describeOverride({ set, client, ends }: Override): readonly string[] {
-  const { weight, enabled, overrideDetail, notSet, until, yes, no } = serviceTexts()
+/** Returns one line of text per overridden field, with the registered value if that is known. */
+export function describeOverride(
+  { set, client, ends }: Override,
+  instance?: Pick<InstanceJson, 'isEphemeral'>,
+): readonly string[] {
+  const { weight, enabled, overrideDetail, editDetail, notSet, until, yes, no } = serviceTexts()
+  const compare = instance?.isEphemeral === false ? editDetail : overrideDetail
   const format = (value: FieldValue): string =>
     typeof value === 'boolean' ? (value ? yes : no) : `${value ?? notSet}`
   const fields: readonly (readonly [
@@ -45,7 +53,7 @@ export function describeOverride({ set, client, ends }: Override): readonly stri
       const line =
         client === undefined
           ? `${label}: ${format(value)}`
-          : overrideDetail(label, format(value), format(reported))
+          : compare(label, format(value), format(reported))
       return end === undefined ? line : `${line} ${until(shortTime(end))}`
     })
 }
@@ -54,7 +62,7 @@ export function describeOverride({ set, client, ends }: Override): readonly stri
 export function ownOverrideOf({ override, isDrained }: InstanceJson): InstanceJson['override'] {
   if (!override || !isDrained) return override ?? null
   const { weight, metadata = {} } = override.set
-  const { 'host-drain': _host, 'instance-drain': _instance, ...rest } = metadata
+  const rest = Object.fromEntries(Object.entries(metadata).filter(([key]) => !DRAIN_MARKS.has(key)))
   const isEmpty = weight === undefined && Object.keys(rest).length === 0
   return isEmpty ? null : { ...override, set: { weight, metadata: rest } }
 }

@@ -21,10 +21,13 @@ interface Props {
   readonly keys?: readonly string[]
   /** Whether a value may contain line breaks. */
   readonly isMultiline?: boolean
+  /** Set if a key without a value means nothing, so that such a row must block the form. */
+  readonly needsValues?: boolean
 }
 
 /** Edits a list of key-value pairs. An empty last row takes a new pair. */
-export function PairsEditor({ rows, onChange, labels, keys = [], isMultiline = false }: Props) {
+export function PairsEditor(props: Props) {
+  const { rows, onChange, labels, keys = [], isMultiline = false, needsValues = false } = props
   const id = useId()
   const shown = [...rows, ['', ''] as const]
   const set = (at: number, pair: Pair): void => onChange(rows.toSpliced(at, 1, pair))
@@ -37,6 +40,7 @@ export function PairsEditor({ rows, onChange, labels, keys = [], isMultiline = f
           placeholder: labels.valueHint,
           spellcheck: false,
           autocomplete: 'off',
+          required: needsValues && key !== '',
           value,
           onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
             set(i, [key, currentTarget.value]),

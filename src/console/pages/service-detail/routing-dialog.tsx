@@ -1,4 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { NAME_PREFIX, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
+import { ApiRequestError } from '../../api/client.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { SelectField } from './form-fields.tsx'
@@ -52,6 +54,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
         onChange={(rows) => set({ split: rows })}
         labels={texts.splitFields}
         keys={selectors}
+        needsValues
       />
       <p class="field-hint">
         {texts.splitHint} {selectors.length === 0 && texts.noSelectors}
@@ -64,7 +67,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
       title={isCanary ? texts.startCanary : texts.edit}
       confirmText={metadataTexts().save}
       isReady={!isEmptyCanary && !hasDuplicateKeys(form.names) && !hasDuplicateKeys(form.split)}
-      save={() => submit(withRouting(from, form), texts.saved)}
+      save={() => submit(withRouting(from, form), texts.saved).catch(throwWithFieldName)}
       onClose={onClose}
     >
       <p class="quiet">
@@ -81,6 +84,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
               rows={form.names}
               onChange={(names) => set({ names })}
               labels={texts.nameFields}
+              needsValues
             />
           </fieldset>
           <SelectField
@@ -94,6 +98,20 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
       <Preview {...props} form={form} />
     </FormDialog>
   )
+}
+
+/** The server's message begins with the invalid metadata key. Puts the field's label there. */
+function withFieldName(error: ApiRequestError): ApiRequestError {
+  const texts = routingTexts()
+  const message = error.message
+    .replace(`${ROUTE_KEY}:`, `${texts.customRoute}:`)
+    .replace(`${SPLIT_KEY}:`, `${texts.split}:`)
+    .replace(NAME_PREFIX, `${texts.names}, `)
+  return error.status === 400 ? new ApiRequestError(error.status, message, error) : error
+}
+
+function throwWithFieldName(error: unknown): never {
+  throw error instanceof ApiRequestError ? withFieldName(error) : error
 }
 
 function RouteFields({ route, onChange }: { route: string; onChange: (route: string) => void }) {
@@ -141,7 +159,9 @@ function Preview({ serviceId, service, form }: ServiceTabProps & { form: Routing
   return (
     <section class="field-group share-preview" aria-busy={isEarlier || metadata !== typed}>
       <h3>{routingTexts().preview}</h3>
-      <div role="status">{refusal && <p class="note bad">{describeServerError(refusal)}</p>}</div>
+      <div role="status">
+        {refusal && <p class="note bad">{describeServerError(withFieldName(refusal))}</p>}
+      </div>
       {value && !refusal && <ShareTable service={service} routing={value} />}
     </section>
   )

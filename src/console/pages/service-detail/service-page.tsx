@@ -13,6 +13,7 @@ import { totalInstances } from '../../components/instance-dots.tsx'
 import { number } from '../../i18n.ts'
 import { ChangesTab } from './changes-tab.tsx'
 import { CallersTab } from './clients-tab.tsx'
+import { useRefetchAtDeadline } from './drain-safety.ts'
 import { ServiceNotFound } from './service-not-found.tsx'
 import { InstancesTab } from './instances-tab.tsx'
 import { NamesTab } from './names-tab.tsx'
@@ -49,6 +50,7 @@ export function ServicePage({ path }: { path: readonly string[] }) {
 
 function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab }) {
   const query = useQuery('GET /service', { ...serviceId }, affectsService(serviceId))
+  useRefetchAtDeadline(query.value?.instances, query.refetch)
   const subscribers = useQuery('GET /service/clients', { ...serviceId }, CALLERS_POLL_MS)
   const callers = useQuery(
     'GET /service/callers',

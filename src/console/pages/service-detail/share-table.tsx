@@ -7,7 +7,7 @@ import { InstanceTags } from './instance-details.tsx'
 import { formatInstanceEndpoint, instanceRowKey } from './instance-params.ts'
 import { routingTexts } from './routing-texts.ts'
 import { serviceTexts } from './texts.tsx'
-import { stateTexts } from '../../components/state.tsx'
+import { shownStateOf, stateTexts } from '../../components/state.tsx'
 
 interface Props {
   readonly service: ServiceResponse
@@ -67,8 +67,9 @@ export function ShareTable({ service, routing, standby }: Props) {
   )
 }
 
-function whyOmitted({ state, excluded }: InstanceJson): string {
-  if (state !== 'well') return stateTexts()[state]
+function whyOmitted(instance: InstanceJson): string {
+  const { state, excluded } = instance
+  if (state !== 'well') return stateTexts()[shownStateOf(instance)]
   return excluded === undefined ? '–' : answerReasonTexts()[excluded]
 }
 

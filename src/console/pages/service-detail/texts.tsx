@@ -40,6 +40,7 @@ export const serviceTexts = defineTexts(
     moreFor: (address: string) => `More actions for ${address}`,
     preview:
       'Shares are a preview of the unsaved weights. You can also enter a share, such as 10%.',
+    correctWeights: 'Correct the marked weight before you save.',
     discard: 'Discard',
     saveWeights: 'Save weights',
     saved: 'Weights saved and applied to DNS.',
@@ -64,6 +65,7 @@ export const serviceTexts = defineTexts(
     undrained: (address: string) => `${address} is no longer draining.`,
     isOffline: (address: string) => `${address} is offline.`,
     isOnline: (address: string) => `${address} is online.`,
+    isUnhealthy: (cause: string) => `It is unhealthy: ${cause}.`,
     removed: (address: string) => `${address} removed.`,
     none: 'No instances registered. Add a persistent instance, or register one with:',
     needsRoleCheck:
@@ -84,6 +86,9 @@ export const serviceTexts = defineTexts(
     setBy: (user: string) => `overridden by ${user === '' ? 'an operator' : user}`,
     overrideDetail: (field: string, value: string, reported: string) =>
       `${field}: ${value} (client value: ${reported})`,
+    editedBy: (user: string) => `edited by ${user === '' ? 'an operator' : user}`,
+    editDetail: (field: string, value: string, before: string) =>
+      `${field}: ${value} (registered with: ${before})`,
     enabled: 'Online',
     yes: 'yes',
     no: 'no',
@@ -116,6 +121,7 @@ export const serviceTexts = defineTexts(
     invalidWeight: (max) => `请输入 0 到 ${max} 的数字，例如 0.5，或占比，例如 10%`,
     moreFor: (address) => `${address} 的更多操作`,
     preview: '占比已按未保存的权重预览。也可以直接输入占比，例如 10%。',
+    correctWeights: '请先更正标出的权重，再保存。',
     discard: '放弃',
     saveWeights: '保存权重',
     saved: '新权重已生效。',
@@ -136,6 +142,7 @@ export const serviceTexts = defineTexts(
     undrained: (address) => `${address} 已取消摘流。`,
     isOffline: (address) => `${address} 已下线。`,
     isOnline: (address) => `${address} 已上线。`,
+    isUnhealthy: (cause) => `该实例不健康：${cause}。`,
     removed: (address) => `${address} 已移除。`,
     none: '暂无实例。可以添加持久化实例，或运行以下命令注册：',
     needsRoleCheck:
@@ -150,13 +157,15 @@ export const serviceTexts = defineTexts(
     editMetadata: '编辑元数据',
     setBy: (user) => (user === '' ? '已被运维人员覆盖' : `已被 ${user} 覆盖`),
     overrideDetail: (field, value, reported) => `${field}：${value}（客户端上报：${reported}）`,
+    editedBy: (user) => (user === '' ? '已被运维人员修改' : `已被 ${user} 修改`),
+    editDetail: (field, value, before) => `${field}：${value}（注册时：${before}）`,
     enabled: '上线',
     yes: '是',
     no: '否',
     notSet: '未设置',
     until: (time) => `有效期至 ${time}。`,
     removeOverride: '取消覆盖',
-    overrideRemoved: (address) => `${address} 已恢复为客户端上报的值。`,
+    overrideRemoved: (address) => `${address} 已恢复为注册时的值。`,
   },
 )
 

@@ -14,23 +14,26 @@ interface Props {
   /** The address of the instance. */
   readonly address: string
   readonly weight: number
+  /** The text that the user has entered, if it is no valid weight. */
+  readonly invalidText: string | undefined
   readonly mayWrite: boolean
   /** Converts a desired share of DNS answers (0 to 1) into the weight that the instance needs. */
   readonly weightFor: (share: number) => number
-  /** Receives the parsed weight on each input, or undefined if the text is not a valid weight. */
-  readonly onWeightChange: (weight: number | undefined) => void
+  /** Receives the parsed weight on each input, or the text if it is no valid weight. */
+  readonly onWeightChange: (weight: number | string) => void
   readonly onSave: () => void
 }
 
 /**
  * An input for an instance's weight, typed as a number or as a percentage of DNS answers. It shows
- * the text as typed until the user leaves the field or saves.
+ * valid text as typed until the user leaves the field or saves. Invalid text stays until the user
+ * corrects or discards it.
  */
 export function WeightField(props: Props) {
-  const { address, weight, mayWrite, weightFor, onWeightChange, onSave } = props
+  const { address, weight, invalidText, mayWrite, weightFor, onWeightChange, onSave } = props
   const [typed, setTyped] = useState<string>()
-  const isInvalid =
-    typed !== undefined && typed.trim() !== '' && parseWeight(typed, weightFor) === undefined
+  // A user who has just emptied the field is about to type, and needs no error yet.
+  const isInvalid = invalidText !== undefined && typed?.trim() !== ''
   const texts = serviceTexts()
   return (
     <>
@@ -38,14 +41,14 @@ export function WeightField(props: Props) {
         class="weigh"
         inputMode="decimal"
         autocomplete="off"
-        value={typed ?? String(weight)}
+        value={typed ?? invalidText ?? String(weight)}
         readOnly={!mayWrite}
         title={readOnlyReason(mayWrite)}
         aria-label={texts.weightOf(address)}
         aria-invalid={isInvalid}
         onInput={({ currentTarget: { value } }) => {
           setTyped(value)
-          onWeightChange(parseWeight(value, weightFor))
+          onWeightChange(parseWeight(value, weightFor) ?? value)
         }}
         onBlur={() => setTyped(undefined)}
         onKeyDown={({ key, isComposing }) => {

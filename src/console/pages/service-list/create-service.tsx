@@ -1,7 +1,9 @@
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { ROUTE_KEY } from '../../../core/registry/routing.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
+import { confirmDialog } from '../../components/confirm-dialog.tsx'
+import { CancelledError } from '../../components/error-toast.ts'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../foundation/router.ts'
 import { adminTexts } from '../service-detail/admin-texts.ts'
@@ -11,9 +13,11 @@ import { serviceTexts } from '../service-detail/texts.tsx'
 import { CheckFields } from '../service-detail/check-fields.tsx'
 import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-form.ts'
 import { checkTexts } from '../service-detail/check-texts.ts'
+import { rejectInvalidField } from '../service-detail/check-validation.ts'
+import type { ServiceIdParams } from '../service-detail/instance-params.ts'
 import { PasswordWarning } from '../service-detail/password-warning.tsx'
-import { splitHostAndPort } from '../../../kernel/address.ts'
-import { confirmPreview, sendGuarded, withTrial } from '../../components/guard.ts'
+import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
+import { confirmAndSend } from '../../components/guard.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
@@ -33,44 +37,27 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
   const texts = adminTexts()
   const [isDatabase, setDatabase] = useState(false)
   const [form, setForm] = useState(() => toCheckForm(null))
-  const check = toCheck(form)
-  // If the server refuses an address, the next attempt continues with this service.
-  const created = useRef('')
   const save = async (values: FormValues): Promise<void> => {
     const { name = '', group = '', addresses = '', protectThreshold } = values
     const navigate = deferredGoTo()
     const instances = parseAddresses(addresses)
-    const groupName = group.trim()
-    const serviceName = name.trim()
-    const id = { namespaceId: namespaceId.value, groupName, serviceName }
-    const isNew = created.current !== JSON.stringify(id)
-    const edits = instances.map(({ ip, port }) => ({
-      ip,
-      port,
-      register: true,
-      pending: true,
-    }))
-    const preview = edits.length > 0 ? await previewChange(id, edits) : {}
-    await confirmPreview(preview)
-    // The policy goes first. With the route, DNS never returns a replica, and without the check,
-    // the default TCP check would end the pending state.
-    const policy = {
+    const check = toCheck(form)
+    rejectInvalidField(check)
+    const id = { namespaceId: namespaceId.value, groupName: group.trim(), serviceName: name.trim() }
+    await confirmCaseVariant(id)
+    const edits = instances.map(({ ip, port }) => ({ ip, port, register: true, pending: true }))
+    const params = {
       ...id,
-      create: isNew,
+      create: true,
       protectThreshold,
       metadata: JSON.stringify({ [ROUTE_KEY]: isDatabase ? PRIMARY_ROUTE : '' }),
       check: check.type === 'tcp' ? 'null' : JSON.stringify(check),
+      addresses: instances.map(({ ip, port }) => formatAddress(ip, port)).join(),
     }
-    const send = (guard: ApiParams, signal: AbortSignal | null = null): Promise<unknown> =>
-      callRoute('PUT /service/policy', { ...policy, ...guard }, { signal })
-    // A new service has no instance on which its check could be tried.
-    await sendGuarded(isNew ? send : withTrial(send), preview)
-    created.current = JSON.stringify(id)
-    for (const instance of instances) {
-      const params = { ...id, ...instance, pending: true }
-      await sendGuarded((guard) => callRoute('PUT /instance', { ...params, ...guard }), preview)
-    }
-    navigate(['services', groupName, serviceName, ...(isDatabase ? ['checks'] : [])])
+    await confirmAndSend(edits.length > 0 ? await previewChange(id, edits) : {}, (guard) =>
+      callRoute('PUT /service/policy', { ...params, ...guard }),
+    )
+    navigate(['services', id.groupName, id.serviceName, ...(isDatabase ? ['checks'] : [])])
   }
   // The server would read the part before `@@` as the group.
   const rules = { required: true, pattern: '(?!.*@@).*\\S.*', spellcheck: false }
@@ -122,6 +109,26 @@ function NewCheck(props: CheckProps) {
       <PasswordWarning check={check} hasPassword={'password' in check} />
     </>
   )
+}
+
+/** Asks before a service is created whose name differs from that of another only in case. */
+async function confirmCaseVariant(id: ServiceIdParams): Promise<void> {
+  const texts = adminTexts()
+  const fullName = `${id.groupName}@@${id.serviceName}`
+  const query = { namespaceId: id.namespaceId, search: id.serviceName }
+  // A user who may only write cannot list services, and must still be able to create one.
+  const list = await callRoute('GET /services', query).catch(() => undefined)
+  const variants = (list?.services ?? []).filter(
+    ({ group, name }) => `${group}@@${name}`.toLowerCase() === fullName.toLowerCase(),
+  )
+  const [other] = variants
+  // If the service itself exists, the server says so.
+  const exists = variants.some(({ group, name }) => `${group}@@${name}` === fullName)
+  if (other === undefined || exists) return
+  const title = texts.sameNameTitle(other.name)
+  const text = texts.sameNameText(id.serviceName, other.dns)
+  if (!(await confirmDialog({ title, text, confirmText: texts.createAnyway })))
+    throw new CancelledError()
 }
 
 function parseAddresses(text: string): readonly { ip: string; port: number }[] {

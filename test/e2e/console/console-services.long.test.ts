@@ -40,7 +40,8 @@ const encode = (value: unknown): string => encodeURIComponent(JSON.stringify(val
 /** Clicks a button of the open dialog and waits until the dialog has closed. */
 async function submit(page: Page, name: string): Promise<void> {
   await button(page.getByRole('dialog'), name).click()
-  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  // A slow trial of a check opens a second dialog meanwhile.
+  await page.getByRole('dialog').first().waitFor({ state: 'detached' })
 }
 
 test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(

@@ -111,7 +111,7 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   {
-    upgradeStep: 'If Nacos clients must keep calling a drained instance, pass `--nacos=false`',
+    upgradeStep: 'pass `--nacos=false` to `instance drain`',
     transcript: [
       {
         command: 'cairn service list -o json',
@@ -244,7 +244,7 @@ export const BREAKS: readonly Break[] = [
     ],
   },
   {
-    upgradeStep: 'If you run `cairn apply --owner` without `--prune`, check with `--dry-run`',
+    upgradeStep: 'If you run `cairn apply --owner` without `--prune`',
     inputs: ['random 43, step 3', 'random 56, step 2', 'random 90, step 3'],
   },
   {
@@ -252,7 +252,7 @@ export const BREAKS: readonly Break[] = [
     inputs: ['docs/dns/routing.md, step 10'],
   },
   {
-    upgradeStep: 'If a script runs `cairn instance add` for an address that accepts no TCP',
+    upgradeStep: 'If a script adds an address that accepts no TCP connections',
     // The command now returns after the first check, so the name already answers.
     inputs: ['README.md, step 1', 'docs/dns/records.md, step 1'],
   },

@@ -21,7 +21,13 @@ const KEEPALIVE_MS = 1_000
 /** What a check has read from a database. */
 export type Findings = Pick<
   ProbeResult,
-  'role' | 'isManaged' | 'detachedUptimeMs' | 'replication' | 'lacksGrant' | keyof Ancestry
+  | 'role'
+  | 'isManaged'
+  | 'detachedUptimeMs'
+  | 'replication'
+  | 'lacksGrant'
+  | 'channels'
+  | keyof Ancestry
 > & {
   /** The unvalidated fields of `Evidence`. */
   readonly evidence?: { readonly [Field in keyof Evidence]: unknown }

@@ -1,12 +1,14 @@
-// Converts the databases' notations of a log position to counters that can be compared.
+// Converts the databases' notations of a log position to positions that can be compared.
 
-import type { LogPosition } from '../../core/health/check.ts'
+import type { Interval, LogPosition, StreamPosition } from '../../core/health/check.ts'
 
 const WAL_PAGE_BYTES = 8_192
 /** The size of an ordinary WAL record, which may hold several whole pages of a table. */
 const WAL_RECORD_BYTES = 4 * WAL_PAGE_BYTES
 /** A GTID set with more sources or domains has no position. */
 const STREAMS_MAX = 256
+/** A GTID set with more intervals has no position either. */
+const INTERVALS_MAX = 1_024
 /** A UUID or numbers, and MySQL's optional tag. */
 const STREAM_NAME = /^[\da-f-]{1,36}(?::\w{1,32})?$/i
 
@@ -38,21 +40,49 @@ export function replayPosition(replayed: number, received: number): LogPosition 
 }
 
 /**
- * Reads the highest number of each source from a MySQL GTID set, such as `UUID:1-5:7,UUID:1`. A set
- * may have gaps, for example on a replica that was attached by file and offset, so the size of the
- * set is no position. A tag, as in `UUID:1-5:TAG:1-2`, numbers its transactions separately.
+ * Reads a MySQL GTID set, such as `UUID:1-5:7,UUID:1`. A tag, as in `UUID:1-5:TAG:1-2`, numbers its
+ * transactions separately. Returns undefined if the set is not valid, or too large.
  */
 export function parseGtidSet(set: string): LogPosition | undefined {
-  return parseStreams(set, (source) => {
+  const streams = new Map<string, Interval[]>()
+  let count = 0
+  for (const source of set === '' ? [] : set.split(',')) {
     const [uuid = '', ...parts] = source.split(':')
-    const intervals: Stream[] = []
     let name = uuid
     for (const part of parts) {
-      if (/^\d/.test(part)) intervals.push([name, Number(part.split('-').at(-1))])
-      else name = `${uuid}:${part}`
+      if (!/^\d/.test(part)) {
+        name = `${uuid}:${part}`
+        continue
+      }
+      const [first = Number.NaN, last = first] = part.split('-').map(Number)
+      const intervals = streams.getOrInsert(name, [])
+      // MySQL writes the intervals of a source in ascending order.
+      const isInOrder = (intervals.at(-1)?.[1] ?? 0) < first && first <= last
+      if (!STREAM_NAME.test(name) || !isOffset(last) || !isInOrder) return undefined
+      if (++count > INTERVALS_MAX || streams.size > STREAMS_MAX) return undefined
+      intervals.push([first, last])
     }
-    return intervals
-  })
+  }
+  return Object.fromEntries(Array.from(streams, ([name, each]) => [name, fillLeadingGap(each)]))
+}
+
+/**
+ * Counts the transactions before the first interval as present. A replica that was attached by file
+ * and position got them with its copy of the data, without their GTIDs. Any later gap is a
+ * transaction that the server lacks.
+ */
+function fillLeadingGap([first, ...rest]: readonly Interval[]): StreamPosition {
+  const end = first?.[1] ?? 0
+  return rest.length === 0 ? end : [[1, end], ...rest]
+}
+
+/**
+ * Returns a GTID set for display, without its tagged transactions. A tag is free text, and evidence
+ * holds none. Three dots at the end show that something was left out.
+ */
+export function omitTaggedGtids(set: string): string {
+  const untagged = set.replaceAll(/:[a-z_][^,]*/gi, '')
+  return untagged === set ? set : `${untagged}...`
 }
 
 /** Reads the sequence number of each domain from a MariaDB GTID position, such as `0-1-5,1-2-7`. */

@@ -1,8 +1,21 @@
-import { NO_QUORUM, PASSED, type LogPosition, type ProbeResult } from '../../core/health/check.ts'
+import {
+  NO_QUORUM,
+  PASSED,
+  type Channel,
+  type LogPosition,
+  type ProbeResult,
+} from '../../core/health/check.ts'
 import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
+import { combineChannels } from '../../core/roles/channels.ts'
 import type { Findings, ProbeConnection } from './connection.ts'
-import { parseGtidPosition, parseGtidSet, parseGtidWriters, singleStream } from './log-positions.ts'
+import {
+  omitTaggedGtids,
+  parseGtidPosition,
+  parseGtidSet,
+  parseGtidWriters,
+  singleStream,
+} from './log-positions.ts'
 import { readSourceAddress } from './source-address.ts'
 
 /** Each of these variables makes a server reject writes. Aurora's readers set only the last. */
@@ -32,6 +45,7 @@ const VARIABLES = show('variables', [
 const GALERA_STATUS = show('status', [
   'wsrep_cluster_status',
   'wsrep_ready',
+  'wsrep_local_state',
   'wsrep_cluster_state_uuid',
   'wsrep_last_committed',
 ])
@@ -48,6 +62,15 @@ const MYSQL_APPLIERS =
   'select channel_name, service_state from performance_schema.replication_applier_status'
 const MARIADB_CHANNELS = 'show all slaves status'
 
+/** The channel on which a member of a Group Replication applies the changes of its group. */
+const GROUP_CHANNEL = 'group_replication_applier'
+/** The channel on which a member catches up before it is ONLINE. It is stopped afterwards. */
+const RECOVERY_CHANNEL = 'group_replication_recovery'
+const GALERA_SYNCED = '4'
+/** A donor has all data and serves queries. It may be the only such node while another joins. */
+const GALERA_DONOR = '2'
+
+const LOADING: ProbeResult = { outcome: 'failed', error: 'loading' }
 const READ_ONLY: ProbeResult = { outcome: 'failed', error: 'read_only' }
 /**
  * A Galera node with `wsrep_reject_queries` still answers SHOW, but gives applications this error.
@@ -89,13 +112,65 @@ export async function findUnfitness(
   session: Pick<MysqlSession, 'queryIfAllowed'>,
   state: ServerState,
 ): Promise<ProbeResult | undefined> {
-  if ((state.get('wsrep_cluster_status') ?? 'Primary') !== 'Primary') return NO_QUORUM
-  if (state.get('wsrep_ready') === 'OFF') return { outcome: 'failed', error: 'loading' }
-  const rejectsQueries = (state.get('wsrep_reject_queries') ?? 'NONE') !== 'NONE'
-  if (isGalera(state) && rejectsQueries) return REJECTS_QUERIES
+  return findGaleraUnfitness(state) ?? (await findGroupUnfitness(session, state))
+}
+
+/** A server that is no Galera node has none of these values, and so passes. */
+function findGaleraUnfitness(state: ServerState): ProbeResult | undefined {
+  const isAbsentOr = (name: string, ...goodValues: readonly string[]): boolean =>
+    !state.has(name) || goodValues.includes(state.get(name) ?? '')
+  if (!isAbsentOr('wsrep_cluster_status', 'Primary')) return NO_QUORUM
+  if (!isAbsentOr('wsrep_ready', 'ON')) return LOADING
+  if (!isAbsentOr('wsrep_local_state', GALERA_SYNCED, GALERA_DONOR)) return LOADING
+  return isGalera(state) && !isAbsentOr('wsrep_reject_queries', 'NONE')
+    ? REJECTS_QUERIES
+    : undefined
+}
+
+/**
+ * Judges a server that is configured for Group Replication, by its own state in the group:
+ *
+ * - ONLINE is the only state in which a member has the group's data. The member passes if it
+ *   reaches a majority.
+ * - A RECOVERING member is still fetching what it has missed.
+ * - An OFFLINE server has left the group, or has not joined it. It passes if it works as an
+ *   ordinary server, as before a migration to Group Replication.
+ * - Any other state fails, such as the ERROR of a member that was expelled.
+ */
+async function findGroupUnfitness(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<ProbeResult | undefined> {
   if (!state.get('group_replication_group_name')) return undefined
   const members = await session.queryIfAllowed(GROUP_MEMBERS)
-  return members && lacksQuorum(members, state.get('server_uuid')) ? NO_QUORUM : undefined
+  if (members === undefined) return undefined
+  const self = members.find((row) => row['member_id'] === state.get('server_uuid'))
+  switch (self?.['member_state'] ?? 'OFFLINE') {
+    case 'ONLINE':
+      return reachesMajority(members) ? undefined : NO_QUORUM
+    case 'RECOVERING':
+      return LOADING
+    case 'OFFLINE':
+      return (await isOrdinaryServer(session, state)) ? undefined : NO_QUORUM
+    default:
+      return NO_QUORUM
+  }
+}
+
+/** A recovering member votes like any other. */
+function reachesMajority(members: readonly Row[]): boolean {
+  const voters = members.filter((row) => /^(?:ONLINE|RECOVERING)$/.test(row['member_state'] ?? ''))
+  return voters.length * 2 > members.length
+}
+
+/** Returns true if a server outside its group takes writes, or may have a source of its own. */
+async function isOrdinaryServer(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<boolean> {
+  if (!isReadOnly(state)) return true
+  const channels = await session.queryIfAllowed(MYSQL_CHANNELS)
+  return channels === undefined || channels.some((row) => !belongsToGroup(row))
 }
 
 /** Returns a passed result with the server's role, or the reason why the server has no role. */
@@ -120,30 +195,32 @@ export async function readReplica(session: MysqlSession, state: ServerState): Pr
   const progress = await readProgress(session, state)
   if (state.get('innodb_read_only') === 'ON') return progress
   const status = new Map(toEntries((await session.queryIfAllowed(REPLICA_STATUS)) ?? []))
-  const channels = await readConnectedChannels(session, state.has('gtid_current_pos'))
-  const isConnected = channels && channels.length > 0
+  const channels = await (state.has('gtid_current_pos') ? readMariaDbChannels : readMysqlChannels)(
+    session,
+  )
+  const combined = channels && combineChannels(channels)
+  const isConnected = combined?.isReplicating
   const isRunning = isRunningByStatus(status)
   const isReplicating = isConnected ?? isRunning
-  const row = channels?.length === 1 ? channels[0] : undefined
-  const address = readSourceAddress(row?.['master_host'], row?.['master_port'])
   const seconds = isReplicating === true ? Number.NaN : Number(status.get('uptime'))
   const common = {
     ...progress,
-    source: address ?? readLineage(row?.['source_uuid']),
-    sourceId: readLineage(row?.['master_server_id']),
+    source: combined?.source,
+    sourceId: combined?.sourceId,
     ...(Number.isFinite(seconds) && { detachedUptimeMs: seconds * 1_000 }),
   }
   // Galera replicates without a channel, and a node that is ready applies its cluster's changes.
   if (isGalera(state)) {
     return { ...common, isReplicating: isReplicating === true || undefined, isApplying: true }
   }
-  const isApplying = (channels && (await hasRunningApplier(session, channels))) ?? isRunning
+  const isApplying = combined?.isApplying ?? isRunning
   const position = progress.replication?.position
   return {
     ...common,
     isReplicating,
     isApplying,
     replication: { position, isConnected },
+    ...(channels !== undefined && channels.length > 1 && { channels }),
     ...((isApplying ?? position) === undefined && { lacksGrant: true }),
   }
 }
@@ -157,19 +234,6 @@ function isRunningByStatus(status: ReadonlyMap<string, string>): boolean | undef
   return !status.has('slave_running') || Number(status.get('slaves_running')) > 0
     ? undefined
     : false
-}
-
-/** Returns whether any of the channels applies changes, or undefined without the grant. */
-async function hasRunningApplier(
-  session: MysqlSession,
-  channels: readonly Row[],
-): Promise<boolean | undefined> {
-  if (channels.every((row) => 'slave_sql_running' in row)) {
-    return channels.some((row) => row['slave_sql_running'] === 'Yes')
-  }
-  const names = new Set(channels.map((row) => row['channel_name']))
-  const appliers = await session.queryIfAllowed(MYSQL_APPLIERS)
-  return appliers?.some((row) => row['service_state'] === 'ON' && names.has(row['channel_name']))
 }
 
 /** Returns a server's evidence and its position. */
@@ -200,7 +264,7 @@ export async function readProgress(
   const writes = ofMariaDb === undefined ? position : readMariaDbWrites(state)
   const serverId = ofMariaDb === undefined ? undefined : readLineage(state.get('server_id'))
   return {
-    evidence: { systemId, position: gtids },
+    evidence: { systemId, position: gtids && omitTaggedGtids(gtids) },
     replication: { position },
     // Without a binary log, a server's own writes get no GTIDs.
     lastWrites: state.get('log_bin') === 'ON' ? writes : undefined,
@@ -218,26 +282,41 @@ function readMariaDbWrites(state: ServerState): LogPosition | undefined {
   return parseGtidWriters(lists.filter(Boolean).join().replaceAll(/\s/g, ''))
 }
 
-/** Returns the replication channels that are connected, or undefined without the grant. */
-async function readConnectedChannels(
-  session: MysqlSession,
-  isMariaDb: boolean,
-): Promise<readonly Row[] | undefined> {
-  const channels = await session.queryIfAllowed(isMariaDb ? MARIADB_CHANNELS : MYSQL_CHANNELS)
-  return channels?.filter(
-    (row) => row['slave_io_running'] === 'Yes' || row['service_state'] === 'ON',
-  )
+/** Returns a MariaDB server's replication channels, or undefined without the grant. */
+async function readMariaDbChannels(session: MysqlSession): Promise<readonly Channel[] | undefined> {
+  const rows = await session.queryIfAllowed(MARIADB_CHANNELS)
+  return rows?.map((row) => ({
+    isConnected: row['slave_io_running'] === 'Yes',
+    isApplying: row['slave_sql_running'] === 'Yes',
+    source: readSourceAddress(row['master_host'], row['master_port']),
+    sourceId: readLineage(row['master_server_id']),
+  }))
 }
 
-/**
- * Returns true if a node has been expelled from its group, or reaches at most half of the members.
- * A node whose Group Replication is stopped is an ordinary server.
- */
-function lacksQuorum(members: readonly Row[], self: string | undefined): boolean {
-  if (members.some((row) => row['member_id'] === self && row['member_state'] === 'ERROR'))
-    return true
-  const unreachable = members.filter((row) => row['member_state'] === 'UNREACHABLE').length
-  return unreachable > 0 && unreachable * 2 >= members.length
+/** Returns a MySQL server's replication channels, or undefined without the grant. */
+async function readMysqlChannels(session: MysqlSession): Promise<readonly Channel[] | undefined> {
+  const rows = await session.queryIfAllowed(MYSQL_CHANNELS)
+  if (rows === undefined) return undefined
+  // A group runs a channel to an outside source only on its primary, although every member has that
+  // channel configured. A server outside its group keeps the group's channels, which are stopped.
+  const isMember = rows.some((row) => row['channel_name'] === GROUP_CHANNEL && isOn(row))
+  const used = isMember ? rows.filter(isOn) : rows.filter((row) => !belongsToGroup(row))
+  const appliers = used.some(isOn) ? await session.queryIfAllowed(MYSQL_APPLIERS) : undefined
+  return used.map((row) => ({
+    isConnected: isOn(row),
+    isApplying: appliers?.some(
+      (each) => each['channel_name'] === row['channel_name'] && isOn(each),
+    ),
+    source: readLineage(row['source_uuid']),
+  }))
+}
+
+function isOn(row: Row): boolean {
+  return row['service_state'] === 'ON'
+}
+
+function belongsToGroup({ channel_name: name }: Row): boolean {
+  return name === GROUP_CHANNEL || name === RECOVERY_CHANNEL
 }
 
 /** MariaDB 12 has several values besides OFF: ON, NO_LOCK and NO_LOCK_NO_ADMIN. */

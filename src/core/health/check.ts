@@ -32,11 +32,27 @@ const COMMON_FIELDS = new Set(['intervalMs', 'timeoutMs', 'rise', 'fall', 'port'
 /** The default timeout, which allows for a handshake and a login. */
 const TIMEOUT_MS = 1_500
 
+/** The changes from the first number to the last, both included. */
+export type Interval = readonly [first: number, last: number]
+
 /**
- * A position in a database's log, as a counter for each stream. PostgreSQL and Redis have one
- * stream. MySQL has one for each source of transactions, and MariaDB one for each domain.
+ * The changes that a server has of one stream. A number stands for all changes up to that number.
+ * Only a stream with gaps needs intervals, which are in ascending order and do not overlap.
  */
-export type LogPosition = Readonly<Record<string, number>>
+export type StreamPosition = number | readonly Interval[]
+
+/**
+ * A position in a database's log, by stream. PostgreSQL and Redis have one stream. MySQL has one
+ * for each source of transactions, and MariaDB one for each domain.
+ */
+export type LogPosition = Readonly<Record<string, StreamPosition>>
+
+/** One configured source of a MySQL or MariaDB replica. MariaDB calls it a connection. */
+export interface Channel extends Pick<Ancestry, 'source' | 'sourceId'> {
+  readonly isConnected: boolean
+  /** Whether the channel's applier runs. Undefined if the check may not read that. */
+  readonly isApplying: boolean | undefined
+}
 
 export interface Replication {
   /** How far a primary has written, or how far a replica has applied the log. */
@@ -70,8 +86,8 @@ export interface Ancestry {
   /** Whether a PostgreSQL primary sends its log to any server. */
   readonly hasReplicas?: boolean | undefined
   /**
-   * For each server that has written to a MySQL or MariaDB database, the number of its last
-   * transaction there. Unlike MariaDB's position, this still shows a server's own writes after it
+   * For each server that has written to a MySQL or MariaDB database, its transactions that
+   * this server has. Unlike MariaDB's position, this still shows a server's own writes after it
    * has applied those of another. Absent without GTIDs or without a binary log.
    */
   readonly lastWrites?: LogPosition | undefined
@@ -113,6 +129,8 @@ export interface ProbeResult extends Ancestry {
   readonly evidence?: Evidence
   /** Present only under a role route, and only as far as the check's account may read it. */
   readonly replication?: Replication
+  /** Present only for a replica with several channels, until `selectChannel` has chosen. */
+  readonly channels?: readonly Channel[]
   /** Wall-clock time in ms at which the instance's TLS certificate expires. */
   readonly certificateExpiresAt?: number
 }

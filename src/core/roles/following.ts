@@ -2,7 +2,7 @@
 // visible status outranks positions, and positions outrank a mere connection.
 
 import type { LogPosition } from '../health/check.ts'
-import { isBeyond } from './lag.ts'
+import { intersect, isBeyond } from './log-position.ts'
 import type { Candidate, CheckedRole } from './checked-role.ts'
 import { findOrigin } from './replication.ts'
 
@@ -51,12 +51,9 @@ export function judgeFollowing(
   return isDetached && compared !== 'diverged' ? 'detached' : compared
 }
 
-/** Returns true if a replica has advanced in a stream in which it lacked changes of the primary. */
+/** Returns true if a replica has applied a change of the primary since its preceding check. */
 function hasGained({ position = {}, previousPosition }: CheckedRole, goal: LogPosition): boolean {
-  if (previousPosition === undefined) return false
-  return Object.entries(goal).some(([stream, count]) => {
-    return Math.min(count, position[stream] ?? 0) > (previousPosition[stream] ?? 0)
-  })
+  return previousPosition !== undefined && isBeyond(intersect(position, goal), previousPosition)
 }
 
 /** Judges a replica that has not gained on the primary. Either result may be the older one. */

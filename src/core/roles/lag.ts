@@ -5,6 +5,7 @@
 
 import type { LogPosition, Replication } from '../health/check.ts'
 import { MAX_LAG_MAX_MS } from '../registry/checkers/checker.ts'
+import { isBeyond } from './log-position.ts'
 
 /** With this many samples, thinning makes a lag appear at most about a tenth smaller. */
 const SAMPLES_MAX = 128
@@ -83,11 +84,6 @@ export function judgeReplica(
   const wasCurrent = before.verdict === 'current' && wasAbsent !== true
   const isLagging = startedAt - first.at > maxLagMs || (isLagUnknown && !wasCurrent)
   return { verdict: isLagging ? 'replica_lagging' : 'current' }
-}
-
-/** Returns true if `a` has a change that `b` lacks. */
-export function isBeyond(a: LogPosition, b: LogPosition): boolean {
-  return Object.entries(a).some(([stream, count]) => count > (b[stream] ?? 0))
 }
 
 /** Removes the sample whose loss changes a lag by the smallest share, if there are too many. */

@@ -18,7 +18,7 @@
 
 import { isObstacle, judgeFollowing, type Following, type Obstacle } from './following.ts'
 import type { Candidate } from './checked-role.ts'
-import { isBeyond } from './lag.ts'
+import { isBeyond } from './log-position.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 import { findOrigin } from './replication.ts'
 

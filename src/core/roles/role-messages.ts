@@ -9,11 +9,12 @@ import {
   requireNumber,
   type JsonObject,
 } from '../../kernel/json.ts'
-import type { LogPosition } from '../health/check.ts'
+import type { Interval, LogPosition, StreamPosition } from '../health/check.ts'
 import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
 import { BEFORE_LOCKOUT, type CheckedRole } from './checked-role.ts'
+import { highestOf } from './log-position.ts'
 import { readContest, type Contest } from './primary-record.ts'
 
 /** A member's latest check result of one instance. */
@@ -63,7 +64,29 @@ interface TimeBounds {
 
 /** Encodes a result, with times on the sender's clock. */
 export function encodeSharedResult({ seen, ...fields }: SharedResult): string {
-  return JSON.stringify({ ...fields, ...seen })
+  const positions = {
+    ...encodePosition('position', seen),
+    ...encodePosition('previousPosition', seen),
+    ...encodePosition('lastWrites', seen),
+  }
+  return JSON.stringify({ ...fields, ...seen, ...positions })
+}
+
+type PositionField = 'position' | 'previousPosition' | 'lastWrites'
+
+/**
+ * Encodes a position as the highest number of each stream. The streams with gaps also go into a
+ * second property, such as `positionIntervals`, because a member of 0.11.0 rejects the whole
+ * message if a position holds anything but numbers.
+ */
+function encodePosition(field: PositionField, seen: CheckedRole): object {
+  const streams = Object.entries(seen[field] ?? {})
+  const withGaps = streams.filter(([, position]) => typeof position !== 'number')
+  if (withGaps.length === 0) return {}
+  return {
+    [field]: Object.fromEntries(streams.map(([name, position]) => [name, highestOf(position)])),
+    [`${field}Intervals`]: Object.fromEntries(withGaps),
+  }
 }
 
 export function encodeRoleMessage(header: RoleHeader, results: readonly string[]): string {
@@ -116,11 +139,11 @@ function readResult(json: JsonObject, { earliest, latest }: TimeBounds): Receive
     sourceId: asString(json['sourceId']) || undefined,
     aliases: readNames(json['aliases']),
     replicaAddresses: readNames(json['replicaAddresses']),
-    lastWrites: readPosition(json['lastWrites']),
+    lastWrites: readPosition('lastWrites', json),
     wasApplying: json['wasApplying'] === true || undefined,
     isApplying: typeof isApplying === 'boolean' ? isApplying : undefined,
-    position: readPosition(json['position']),
-    previousPosition: readPosition(json['previousPosition']),
+    position: readPosition('position', json),
+    previousPosition: readPosition('previousPosition', json),
     hasReplicas: json['hasReplicas'] === true || undefined,
     lockout: after && { after, since: earliest(lockout['since']) },
   }
@@ -138,8 +161,17 @@ function readNames(json: unknown): readonly string[] | undefined {
   return json === undefined ? undefined : asStrings(json)
 }
 
-function readPosition(json: unknown): LogPosition | undefined {
-  if (json === undefined) return undefined
-  const streams = Object.entries(asObject(json))
-  return Object.fromEntries(streams.map(([name, count]) => [name, requireNumber(count)]))
+function readPosition(field: PositionField, json: JsonObject): LogPosition | undefined {
+  if (json[field] === undefined) return undefined
+  const streams = { ...asObject(json[field]), ...asObject(json[`${field}Intervals`]) }
+  return Object.fromEntries(Object.entries(streams).map(([name, each]) => [name, readStream(each)]))
+}
+
+function readStream(json: unknown): StreamPosition {
+  return Array.isArray(json) ? json.map(readInterval) : requireNumber(json)
+}
+
+function readInterval(json: unknown): Interval {
+  const [first, last]: readonly unknown[] = Array.isArray(json) ? json : []
+  return [requireNumber(first), requireNumber(last)]
 }

@@ -49,6 +49,7 @@ import {
   type ProbeTarget,
 } from './check-targets.ts'
 import { CutOffDetector } from './cut-off-detector.ts'
+import { ChannelSelector } from './channel-selector.ts'
 import { LagTracker } from './lag-tracker.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ProbeAttempt, EnginePorts } from '../ports.ts'
@@ -177,6 +178,7 @@ export class ProbeDriver implements Disposable {
   readonly #counts = new CheckCounts()
   readonly #targets: CheckTargets
   readonly #lag: LagTracker
+  readonly #channels: ChannelSelector
   readonly #startup: ProberStartup
   #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
@@ -209,6 +211,7 @@ export class ProbeDriver implements Disposable {
       const delayMs = isPending ? 0 : firstCheckDelay(target.check, isUrgent, rng)
       this.#schedule.addAt(target, clock.now() + delayMs, isPending)
     })
+    this.#channels = new ChannelSelector(registry, this.#targets)
     this.#lag = new LagTracker(registry, this.#targets)
     this.#startup = new ProberStartup(deps)
     this.cutOff = new CutOffDetector({
@@ -597,7 +600,7 @@ export class ProbeDriver implements Disposable {
   #onResult({ target, startedAt, at, isRepeat }: RunningCheck, found: ProbeResult): void {
     this.#release(target)
     const now = this.#deps.clock.now()
-    const result = this.#lag.judge(target, found, startedAt, now)
+    const result = this.#lag.judge(target, this.#channels.select(target, found), startedAt, now)
     this.#counts.add(target.check.checker.type, result)
     if (hasResponded(result)) {
       target.wasReached = true

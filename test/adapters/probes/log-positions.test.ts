@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest'
 import {
   formatLsn,
+  omitTaggedGtids,
   parseGtidPosition,
   parseGtidSet,
   parseGtidWriters,
   parseLsn,
   replayPosition,
 } from '../../../src/adapters/probes/log-positions.ts'
+import type { LogPosition } from '../../../src/core/health/check.ts'
 import { readEvidence } from '../../../src/core/health/evidence.ts'
 
 test('an LSN is an offset of 64 bits', () => {
@@ -24,12 +26,43 @@ test.each([
   expect(replayPosition(replayed, received)).toEqual({ log })
 })
 
-test('a GTID position is the highest number of each source, tag, domain or writer', () => {
-  expect(parseGtidSet('a-1:1-5:7:tag:1-2,b-2:3')).toEqual({ 'a-1': 7, 'a-1:tag': 2, 'b-2': 3 })
-  expect(parseGtidSet('a-1:11-40')).toEqual(parseGtidSet('a-1:1-40'))
+test.each<[string, string, LogPosition | undefined]>([
+  ['without gaps', 'a-1:1-5,b-2:1', { 'a-1': 5, 'b-2': 1 }],
+  ['of a replica that was attached by file and position', 'a-1:11-40', { 'a-1': 40 }],
+  [
+    'of a group after a switchover',
+    'a-1:1-43:1000001',
+    {
+      'a-1': [
+        [1, 43],
+        [1_000_001, 1_000_001],
+      ],
+    },
+  ],
+  ['with a tag', 'a-1:1-5:tag:1-2', { 'a-1': 5, 'a-1:tag': 2 }],
+  ['that is empty', '', {}],
+  ['out of order', 'a-1:7:1-5', undefined],
+  ['with a broken interval', 'a-1:1-x', undefined],
+  [
+    'with too many gaps',
+    `a-1:${Array.from({ length: 1_025 }, (_, i) => 2 * i + 1).join(':')}`,
+    undefined,
+  ],
+])('a GTID set %s', (_, set, position) => {
+  expect(parseGtidSet(set)).toEqual(position)
+})
+
+test.each([
+  ['a-1:1-5:7,b-2:3', 'a-1:1-5:7,b-2:3'],
+  ['a-1:1-5:batch:1-2:x_1:4,b-2:3', 'a-1:1-5,b-2:3...'],
+  ['a-1:_only:1', 'a-1...'],
+])('the evidence of the GTID set %s is %s', (set, position) => {
+  expect(readEvidence({ position: omitTaggedGtids(set) })).toEqual({ position })
+})
+
+test("MariaDB's position is the highest number of each domain or writer", () => {
   expect(parseGtidWriters('0-1-9,0-2-7,0-1-5')).toEqual({ '0-1': 9, '0-2': 7 })
   expect(parseGtidPosition('0-1-5,1-2-7')).toEqual({ 0: 5, 1: 7 })
-  expect(parseGtidSet('')).toEqual({})
   expect(parseGtidPosition('0-1')).toBeUndefined()
   expect(parseGtidPosition('0-1-1,'.repeat(300) + '0-1-1')).toBeUndefined()
 })

@@ -3,9 +3,12 @@ import {
   checkRole,
   isReadOnlyQuery,
   readProgress,
+  readReplica,
   readState,
   type MysqlSession,
 } from '../../../src/adapters/probes/mysql-role.ts'
+import { PASSED } from '../../../src/core/health/check.ts'
+import { selectChannel } from '../../../src/core/roles/channels.ts'
 
 test.each([
   ["show global variables where variable_name='read_only'", true],
@@ -75,4 +78,60 @@ test.each([
   const state = new Map(Object.entries({ ...positions, log_bin: isOn }))
   const session = { queryIfAllowed: vi.fn<MysqlSession['query']>() }
   expect((await readProgress(session, state)).lastWrites).toEqual(writes)
+})
+
+/** Returns a session of a MySQL server. Each channel is written as `NAME RECEIVER APPLIER`. */
+function sessionWith(channels: readonly string[], memberState = 'ONLINE'): MysqlSession {
+  const queryIfAllowed = async (sql: string) => {
+    if (sql.includes('group_members')) return [{ member_id: '0', member_state: memberState }]
+    if (!sql.includes('performance_schema')) return []
+    return channels.map((channel) => {
+      const [name = '', receiver = '', applier = ''] = channel.split(' ')
+      const state = sql.includes('applier_status') ? applier : receiver
+      return { channel_name: name, source_uuid: name, service_state: state }
+    })
+  }
+  return { queryIfAllowed } as unknown as MysqlSession
+}
+
+const MEMBER = new Map(
+  Object.entries({ read_only: 'ON', server_uuid: '0', group_replication_group_name: 'g' }),
+)
+const GROUP_STOPPED = ['group_replication_applier OFF OFF', 'group_replication_recovery OFF OFF']
+
+// The source of the channel `a` is the primary.
+test.each([
+  [['a ON ON', 'b ON OFF'], true, true],
+  [['a ON ON', 'b OFF OFF'], true, true],
+  [['a ON OFF', 'b ON ON'], true, false],
+  [['a CONNECTING ON', 'b ON ON'], false, false],
+  [['b ON ON', 'c ON ON'], true, true],
+  [['b ON ON', 'c ON OFF'], true, false],
+  [['b ON ON', 'c OFF ON'], false, false],
+  [[], false, false],
+  [['b ON ON', ...GROUP_STOPPED], true, true],
+  [
+    ['group_replication_applier ON ON', 'group_replication_recovery OFF OFF', 'a OFF OFF'],
+    true,
+    true,
+  ],
+])(
+  'a replica with the channels %j: connected %s, applying %s',
+  async (channels, isConnected, isApplying) => {
+    const { evidence: _, ...findings } = await readReplica(sessionWith(channels), MEMBER)
+    const result = selectChannel({ ...PASSED, ...findings }, ['a'])
+    expect(result).toMatchObject({
+      isReplicating: isConnected,
+      isApplying,
+      replication: { isConnected },
+    })
+    expect(result.channels).toBeUndefined()
+  },
+)
+
+test.each([
+  [GROUP_STOPPED, 'no_quorum'],
+  [[...GROUP_STOPPED, 'a ON ON'], ''],
+])('a read-only server outside its group, with %j, has the error %j', async (channels, error) => {
+  expect(await checkRole(sessionWith(channels, 'OFFLINE'), MEMBER)).toMatchObject({ error })
 })

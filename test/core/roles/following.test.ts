@@ -18,6 +18,14 @@ function moved(from: number, to: number): Partial<CheckedRole> {
   return { previousPosition: { log: from }, position: { log: to } }
 }
 
+const inBlocks = (last: number) =>
+  ({
+    group: [
+      [1, last],
+      [1_000_001, 1_000_001],
+    ],
+  }) as const
+
 const primaryAt = (count: number): Candidate =>
   server('b', { role: 'primary', ...moved(count, count) })
 
@@ -54,6 +62,19 @@ test('a GTID set with a gap is level with the whole set', () => {
   const replica = server('a', { ...moved(5, 5), lastWrites, evidence: { position: 'a:3-5' } })
   const primary = server('b', { role: 'primary', ...moved(5, 5), lastWrites })
   expect(judgeFollowing(replica, 'b', [replica, primary])).toBe('level')
+})
+
+test("progress in a lower block of a group's numbers counts", () => {
+  const primary = server('b', {
+    role: 'primary',
+    position: inBlocks(9),
+    previousPosition: inBlocks(9),
+  })
+  const judge = (before: number, after: number) => {
+    const replica = server('a', { previousPosition: inBlocks(before), position: inBlocks(after) })
+    return judgeFollowing(replica, 'b', [replica, primary])
+  }
+  expect([judge(4, 5), judge(5, 5), judge(9, 9)]).toEqual(['follows', 'behind', 'level'])
 })
 
 test('the end of the backlog from a lost source is no progress', () => {

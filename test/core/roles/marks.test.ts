@@ -75,6 +75,17 @@ test.each<[string, Report['lastWrites'], boolean]>([
 
 test.each<[string, Report['lastWrites'], Report['lastWrites'], readonly string[]]>([
   ['the primary has writes of its own', { a: 9 }, { a: 5, b: 1 }, ['a']],
+  [
+    'it lacks a write below its highest',
+    {
+      a: [
+        [1, 4],
+        [9, 9],
+      ],
+    },
+    { a: 5 },
+    ['a'],
+  ],
   ['it has all writes', { a: 9, b: 1 }, { a: 5, b: 1 }, []],
   ['it shows no transactions', undefined, { a: 5, b: 1 }, []],
   ['the primary shows no transactions', { a: 9 }, undefined, []],

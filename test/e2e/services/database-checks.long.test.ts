@@ -187,19 +187,98 @@ test.skipIf(!HAS_GALERA)(
   },
 )
 
+/** Inserts a row every 100 ms into the server that `db.nacos` returns, as an application would. */
+function keepWriting(names: RoleNames, nodes: readonly MysqlGroupNode[]): AsyncDisposable {
+  return repeatUntilDisposed(async () => {
+    const [address] = await names.resolve('db')
+    const primary = nodes.find(({ host }) => host === address)
+    // Writes fail while the group changes its primary.
+    await primary?.run('insert into shop.orders values ()').catch(() => {})
+  })
+}
+
+/** Runs `action`, and checks every answer for `db-read.nacos` in that time. */
+async function expectReadsDuring(
+  names: RoleNames,
+  isRight: (addresses: readonly string[]) => boolean,
+  action: () => Promise<void>,
+): Promise<void> {
+  const answers: (readonly string[])[] = []
+  {
+    await using _ = repeatUntilDisposed(
+      async () => void answers.push(await names.resolve('db-read')),
+    )
+    await action()
+  }
+  expect(answers.length).toBeGreaterThan(0)
+  expect(answers.filter((addresses) => !isRight(addresses))).toEqual([])
+}
+
+function repeatUntilDisposed(step: () => Promise<void>): AsyncDisposable {
+  const stop = new AbortController()
+  const loop = (async () => {
+    for (; !stop.signal.aborted; await sleep(100)) await step()
+  })()
+  return { [Symbol.asyncDispose]: () => (stop.abort(), loop) }
+}
+
+const hasAny = (addresses: readonly string[]): boolean => addresses.length > 0
+const isOnly = (node: MysqlGroupNode) => (addresses: readonly string[]) =>
+  addresses.join() === node.host
+
 test.skipIf(!HAS_MYSQL)(
-  `a Group Replication primary without a quorum is not returned ${notice(HAS_MYSQL, 'MySQL')}`,
+  `a Group Replication primary and its current secondaries are returned ${notice(HAS_MYSQL, 'MySQL')}`,
+  { timeout: 240_000 },
   async () => {
     await using a = await MysqlGroupNode.start(A.host)
     await using b = await MysqlGroupNode.start(B.host)
+    await using c = await MysqlGroupNode.start(C.host)
     await a.join(a)
+    await a.run('create schema shop; create table shop.orders (id serial primary key)')
     await b.join(a)
+    await c.join(a)
     await using names = await RoleNames.start()
-    await names.apply([a, b], { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG })
-    await names.waitFor(a, b)
-    await b.blockWrites()
-    await a.run('create database one')
-    await waitForStatus(names, b, 'replica', 'replica_lagging')
+    await names.apply([a, b, c], { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG, max_lag: '3s' })
+    await names.waitFor(a, b, c)
+    {
+      await using _ = keepWriting(names, [a, b, c])
+      await expectReadsDuring(names, hasAny, async () => {
+        await b.takeOver()
+        await names.waitFor(b, a, c)
+        await a.run('stop group_replication')
+        await names.waitFor(b, c)
+      })
+      await expectReadsDuring(names, isOnly(c), async () => {
+        await a.join(b, 'outdated')
+        await waitForStatus(names, a, undefined, 'loading')
+        await names.waitForChecks(a, 2)
+        await a.run('stop group_replication')
+      })
+      await expectReadsDuring(names, hasAny, async () => {
+        await a.join(b)
+        await names.waitFor(b, a, c)
+      })
+
+      // The group now writes below its highest transaction number.
+      const unblock = await c.blockWrites()
+      await waitForStatus(names, c, 'replica', 'replica_lagging')
+      const [{ gtids }] = (await b.run('select @@gtid_executed as gtids')) as [{ gtids: string }]
+      expect(gtids).toMatch(/:1-\d+:1\d{6}/)
+      await names.waitFor(b, a)
+      await expectReadsDuring(names, isOnly(a), () => names.waitForChecks(c, 2))
+      await unblock()
+
+      await expectReadsDuring(names, hasAny, async () => {
+        await names.waitFor(b, a, c)
+        await c.takeOver()
+        await names.waitFor(c, a, b)
+        await a.run('set global group_replication_member_weight = 90')
+        await a.run('set global group_replication_member_expel_timeout = 0')
+        await b.run('set global group_replication_member_expel_timeout = 0')
+        await c.kill()
+        await names.waitFor(a, b)
+      })
+    }
 
     await b.kill()
     await waitForStatus(names, a, undefined, 'no_quorum')

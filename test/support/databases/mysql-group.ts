@@ -74,11 +74,20 @@ export class MysqlGroupNode implements AsyncDisposable {
     return node
   }
 
-  /** Joins the group of `seed`, or founds a group if `seed` is this node. */
-  async join(seed: MysqlGroupNode): Promise<void> {
+  /**
+   * Joins the group of `seed`, or founds a group if `seed` is this node. With a wrong
+   * `password`, the node cannot fetch what it has missed, and stays RECOVERING.
+   */
+  async join(seed: MysqlGroupNode, password = 'a'): Promise<void> {
     await this.run(`set global group_replication_group_seeds = '${seed.#groupAddress}';
       set global group_replication_bootstrap_group = ${seed === this};
-      start group_replication user = 'copy', password = 'a'`)
+      start group_replication user = 'copy', password = '${password}'`)
+  }
+
+  /** Makes this member the primary of its group. */
+  async takeOver(): Promise<void> {
+    const [{ id }] = (await this.run('select @@server_uuid as id')) as [{ id: string }]
+    await this.run(`select group_replication_set_as_primary('${id}')`)
   }
 
   /** Makes this server a read-only replica of `primary`, outside any group. */
@@ -111,11 +120,12 @@ export class MysqlGroupNode implements AsyncDisposable {
     }
   }
 
-  /** Keeps the server from applying transactions until it is killed. */
-  async blockWrites(): Promise<void> {
+  /** Keeps the server from applying transactions until the returned function is called. */
+  async blockWrites(): Promise<() => Promise<void>> {
     const connection = await this.#connect()
     connection.on('error', () => {})
     await connection.query('flush tables with read lock')
+    return () => connection.end()
   }
 
   kill(): Promise<void> {

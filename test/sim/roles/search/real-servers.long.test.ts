@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { HealthCheck, ProbeResult } from '../../../../src/core/health/check.ts'
-import { isBeyond } from '../../../../src/core/roles/lag.ts'
+import { isBeyond } from '../../../../src/core/roles/log-position.ts'
 import { runCheck } from '../../../adapters/probes/fixture.ts'
 import { GUIDE_LOGIN } from '../../../support/databases/guide-account.ts'
 import { HAS_MARIADB, MariaDb } from '../../../support/databases/mariadb.ts'

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, describe, expect, test } from 'vitest'
 import { HttpFixture } from '../adapters/http/fixture.ts'
-import { ReverseProxies } from '../../src/adapters/http/messages/forwarding.ts'
+import { ReverseProxies } from '../../src/adapters/proxy/reverse-proxies.ts'
 
 const FILES = ['configs.golden.txt', 'configs-v2-v3.golden.txt']
 /** Matches a request or response header in a golden line. */

@@ -30,7 +30,7 @@ import type { HostStatsQueries } from '../../engine/queries/host-stats.ts'
 import type { Queries } from '../../engine/queries/queries.ts'
 import type { HttpAdmission } from './admission/http-admission.ts'
 import type { UdpPushes } from './udp-push/pushes.ts'
-import type { ReverseProxies } from './messages/forwarding.ts'
+import type { ReverseProxies } from '../proxy/reverse-proxies.ts'
 import type { Session } from '../../engine/auth/sessions.ts'
 
 /** Size and time limits for HTTP requests. */

@@ -42,7 +42,8 @@ export class ChannelSelector {
       rolesOf(service)
         ?.entries()
         .find(([, role]) => role === 'primary') ?? []
-    const keys = confirmed === undefined ? service.instances.list.map(({ key }) => key) : [confirmed]
+    const keys =
+      confirmed === undefined ? service.instances.list.map(({ key }) => key) : [confirmed]
     return keys.flatMap((key) => {
       const target = this.#targets.find(ref, key)
       return (target && this.#claimantNames.get(target)) ?? []

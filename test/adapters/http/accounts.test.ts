@@ -5,7 +5,7 @@ import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../src/core/au
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { HttpFixture } from './fixture.ts'
-import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
+import { ReverseProxies } from '../../../src/adapters/proxy/reverse-proxies.ts'
 import { whenClosed } from '../../support/sockets.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { parseContextPath, resolveContextPath } from '../../../src/adapters/http/context-path.ts'
-import { ReverseProxies } from '../../../src/adapters/http/messages/forwarding.ts'
+import { ReverseProxies } from '../../../src/adapters/proxy/reverse-proxies.ts'
 
 const PROXIES = new ReverseProxies(['10.0.0.0/24'], '')
 

@@ -3,7 +3,7 @@ import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../../src/core
 import { parseRight } from '../../../../src/core/auth/permissions.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { HttpFixture } from '../fixture.ts'
-import { ReverseProxies } from '../../../../src/adapters/http/messages/forwarding.ts'
+import { ReverseProxies } from '../../../../src/adapters/proxy/reverse-proxies.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 const INSTANCE = 'POST /nacos/v1/ns/instance?ip=10.0.0.7&port=80'

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
-import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
-import { ProxyNetworks } from '../../proxy/proxy-networks.ts'
+import { formatIpBytes, parseIpBytes } from '../../kernel/ip.ts'
+import { ProxyNetworks } from './proxy-networks.ts'
 
 /** The headers that may identify the client, in order of precedence. */
 const CLIENT_HEADERS: readonly string[] = ['x-forwarded-for', 'forwarded', 'x-real-ip']

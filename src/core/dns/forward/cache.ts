@@ -4,6 +4,7 @@ import { TYPE } from '../protocol.ts'
 import { hashName } from '../table/name-hash.ts'
 import { CacheArena, SLOT } from './cache-arena.ts'
 import { CacheEntry } from './cache-entry.ts'
+import { findChainTail } from './chain-tail.ts'
 import { tagOf, tagOfQuery, type ForwardQuestion } from './question.ts'
 
 /** Time for which a stale answer is served before the refresh is retried (RFC 8767 §5). */
@@ -165,6 +166,7 @@ export class ForwardCache {
 
   /** Replaces the answer to a question with a copy of `entry`, which must not be in the cache. */
   put(question: ForwardQuestion, entry: CacheEntry, now: number): void {
+    if (entry.isUnfinished) this.#keepChainTail(question, entry, now)
     const arena = this.#arena
     const hash = this.#load(question.name)
     const tag = tagOf(question)
@@ -218,6 +220,21 @@ export class ForwardCache {
       const cached = this.#current.moveTo(slot)
       if (involves(cached.entry, matches)) cached.setTimes(Math.min(cached.expiresAt, now), 0)
     })
+  }
+
+  /**
+   * Stores the end of the complete chain that `unfinished` will replace, as an expired answer for
+   * the chain's target. It is served only if the query for that target fails.
+   */
+  #keepChainTail(question: ForwardQuestion, unfinished: CacheEntry, now: number): void {
+    const replaced = this.find(question, now)
+    const tail = replaced && findChainTail(replaced.entry, unfinished)
+    if (replaced === undefined || tail === undefined) return
+    const target = { ...question, name: tail.name }
+    if (this.find(target, now) !== undefined) return
+    const expiredAt = Math.min(replaced.expiresAt, now)
+    this.put(target, tail.entry, now)
+    this.find(target, now)?.setTimes(expiredAt, 0)
   }
 
   /**

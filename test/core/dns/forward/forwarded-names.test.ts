@@ -338,6 +338,28 @@ describe('when upstreams fail', () => {
     expect(dns.lookup('www.example.')).toBe('192.0.2.70')
   })
 
+  test.each([
+    ['its first link', ['www.example. 300 CNAME mid.example.']],
+    [
+      'its last link',
+      ['www.example. 300 CNAME mid.example.', 'mid.example. 300 CNAME EDGE.example.'],
+    ],
+  ])('a chain that now ends at %s keeps its last addresses if the target fails', (_, links) => {
+    const dns = createFixture()
+    const chain = ['www.example. 300 CNAME mid.example.', 'mid.example. 300 CNAME edge.example.']
+    const addresses = ['edge.example. 300 A 192.0.2.7', 'edge.example. 300 A 192.0.2.8']
+    dns.upstreamReply = () => ({ answers: [...chain, ...addresses] })
+    dns.query('www.example.')
+    dns.now += 301_000
+    dns.upstreamReply = (name) => (name === 'www.example.' ? { answers: links } : undefined)
+    const { rcode, answers, opt } = dns.query('www.example.', 'A', { edns: 1232 })
+    expect([rcode, answers.length, opt?.options.get(EDE)]).toEqual([0, 4, '0003'])
+    expect(dns.lookup('www.example.')).toMatch(/192\.0\.2\.7/)
+    dns.now += 31_000
+    dns.upstreamReply = (name) => ({ answers: [`${name} 300 A 192.0.2.70`] })
+    expect(dns.lookup('www.example.')).toMatch(/192\.0\.2\.70$/)
+  })
+
   test('a stale NXDOMAIN has a different EDE', () => {
     const dns = createFixture()
     dns.upstreamReply = () => ({ flags: 0x8183, authorities: [SOA] })

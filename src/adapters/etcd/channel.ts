@@ -60,11 +60,13 @@ export class EtcdChannel implements Disposable {
   /** The certificate that etcd presented. Undefined without TLS. */
   readonly certificate: CertificateValidity | undefined
   readonly #session: ClientHttp2Session
+  readonly #authority: string
   /** The unary calls that have not ended. */
   readonly #calls = new Set<Promise<Buffer>>()
 
   private constructor(url: string, session: ClientHttp2Session, certificate?: CertificateValidity) {
     this.url = url
+    this.#authority = new URL(url).host
     this.certificate = certificate
     this.#session = session
   }
@@ -185,6 +187,8 @@ export class EtcdChannel implements Disposable {
     }
     const stream = this.#session.request({
       ':method': 'POST',
+      // Node's default omits the brackets of an IPv6 address.
+      ':authority': this.#authority,
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',

@@ -40,7 +40,8 @@ function callCheck(
   session.on('error', () => connection.fail('protocol'))
   const call = session.request({
     ':method': 'POST',
-    ...(authority === undefined ? {} : { ':authority': authority }),
+    // Node's default omits the brackets of an IPv6 address.
+    ':authority': authority ?? new URL(origin).host,
     ':path': '/grpc.health.v1.Health/Check',
     'content-type': 'application/grpc',
     'user-agent': 'cairn-check',

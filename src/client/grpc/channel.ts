@@ -52,11 +52,13 @@ export interface ChannelListener {
 export class GrpcChannel {
   readonly localAddress: string
   readonly #session: ClientHttp2Session
+  readonly #authority: string
   readonly #listener: ChannelListener
   #stream: ClientHttp2Stream | undefined
   #cause: Error | undefined
 
-  private constructor(session: ClientHttp2Session, listener: ChannelListener) {
+  private constructor(session: ClientHttp2Session, authority: string, listener: ChannelListener) {
+    this.#authority = authority
     this.#session = session
     this.#listener = listener
     this.localAddress = session.socket?.localAddress ?? ''
@@ -111,7 +113,7 @@ export class GrpcChannel {
         // With a delay, each request would wait 40 ms for an acknowledgement.
         socket.setNoDelay(true)
         session.setLocalWindowSize(2 * WINDOW_BYTES)
-        resolve(new GrpcChannel(session, listener))
+        resolve(new GrpcChannel(session, name, listener))
       })
       signal.addEventListener('abort', abort)
       if (signal.aborted) abort()
@@ -185,6 +187,8 @@ export class GrpcChannel {
   #openStream(path: string): ClientHttp2Stream {
     return this.#session.request({
       ':method': 'POST',
+      // Node's default omits the brackets of an IPv6 address.
+      ':authority': this.#authority,
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',

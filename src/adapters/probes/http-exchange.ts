@@ -8,6 +8,7 @@ const INTERIM_MAX = 10
 const STATUS_LINE = /^[\r\n]{0,4}HTTP\/\d(?:\.\d)? +([1-9]\d\d)\s/
 /** A status line that has not matched within this many characters never will. */
 const STATUS_LENGTH_MAX = 32
+const CONTENT_LENGTH = /\ncontent-length: *(\d+)/i
 const SWITCHING_PROTOCOLS = 101
 
 export interface HttpRequest {
@@ -22,6 +23,8 @@ export interface HttpResponse {
   readonly status: number
   /** The part of the body that has arrived, as Latin-1, without any decoding. */
   readonly body: string
+  /** True if a `Content-Length` header shows that the whole body has arrived. */
+  readonly isComplete: boolean
 }
 
 /** Formats the value of a `Host` header, which omits the scheme's default port. */
@@ -32,8 +35,8 @@ export function hostHeader(host: string, port: number, isTls: boolean): string {
 
 /**
  * Sends a GET request, and calls `onResponse` once the final response's headers are complete and
- * again whenever its body grows. Only the status line is parsed, so that the careless responses of
- * shell scripts pass as they do with curl. The connection is never reused, so this is safe.
+ * again whenever its body grows. Only the status line must be valid, so that the careless responses
+ * of shell scripts pass as they do with curl. The connection is never reused, so this is safe.
  */
 export function exchangeHttp(
   connection: ProbeConnection,
@@ -46,6 +49,7 @@ export function exchangeHttp(
   let final: number | undefined
   /** The length of the start of `text` in which the headers do not end. */
   let searched = 0
+  let bodyLength = Number.NaN
   connection.read(RESPONSE_BYTES_MAX, (chunk) => {
     text += chunk.toString('latin1')
     while (final === undefined) {
@@ -56,17 +60,18 @@ export function exchangeHttp(
       blankLine.lastIndex = Math.max(searched, 'HTTP/'.length)
       searched = text.length - 2
       if (!blankLine.test(text)) return
+      bodyLength = Number(CONTENT_LENGTH.exec(text.slice(0, blankLine.lastIndex))?.[1])
       text = text.slice(blankLine.lastIndex)
       searched = 0
       if (isFinal(status)) final = status
       else if (++interim > INTERIM_MAX) return connection.fail('no_http')
     }
-    onResponse({ status: final, body: text })
+    onResponse({ status: final, body: text, isComplete: text.length >= bodyLength })
   })
   // A script may close the connection without a blank line after its headers.
   connection.socket.once('end', () => {
     const status = final === undefined ? statusOf(text) : undefined
-    if (status !== undefined && isFinal(status)) onResponse({ status, body: '' })
+    if (status !== undefined && isFinal(status)) onResponse({ status, body: '', isComplete: false })
   })
   connection.socket.write(encodeRequest(request), 'latin1')
 }

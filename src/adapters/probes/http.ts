@@ -1,6 +1,7 @@
-import { PASSED } from '../../core/health/check.ts'
+import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import { isExpectedStatus, type Checker } from '../../core/registry/checkers/checker.ts'
 import type { ProbeAttempt } from '../../engine/ports.ts'
+import { ignore } from '../../kernel/errors.ts'
 import { ProbeConnection } from './connection.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
 import { exchangeHttp, hostHeader } from './http-exchange.ts'
@@ -28,9 +29,14 @@ export function probeHttp(
     headers: checker.headers,
   } as const
   return connection.open(tls, () => {
-    exchangeHttp(connection, request, ({ status }) => {
-      if (isExpectedStatus(checker, status)) connection.finish(PASSED)
-      else connection.fail(`status_${status}`)
+    exchangeHttp(connection, request, ({ status, isComplete }) => {
+      const result: ProbeResult = isExpectedStatus(checker, status)
+        ? PASSED
+        : { outcome: 'failed', error: `status_${status}` }
+      // A server that is still sending its body would log a broken connection at every check. The
+      // request has asked the server to close the connection, so no further message is needed.
+      if (isComplete) connection.finish(result)
+      else connection.end(result, ignore)
     })
   })
 }

@@ -113,3 +113,21 @@ test('accepts a list of statuses and status classes', async () => {
     (await runCheck((_, response) => response.writeHead(status).end(), checker)).error
   expect(await Promise.all([204, 429, 404].map(errorFor))).toEqual(['', '', 'status_404'])
 })
+
+test('a server can finish a streamed body after the check has its result', async () => {
+  const started = Promise.withResolvers<ServerResponse>()
+  await using server = createServer((_, response) => {
+    response.write('first')
+    started.resolve(response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const endpoint = loopbackEndpoint((server.address() as AddressInfo).port)
+  const result = await new Promise((resolve) => void probeHttp(endpoint, CHECKER, resolve))
+  expect(result).toMatchObject({ outcome: 'passed' })
+  const response = await started.promise
+  // A write to a closed connection succeeds once, and causes the reset that fails the next one.
+  for (let i = 0; i < 20; i++)
+    await new Promise((resolve) => response.write('more', () => setImmediate(resolve)))
+  expect(response.destroyed).toBe(false)
+  response.end()
+})

@@ -283,7 +283,17 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/adapters/dns/': { ...PROTOCOL_SERVER, imports: [...PROTOCOL_SERVER.imports, LIBC, SYSTEMD] },
   // The data plane, which keeps answering from its own data even if the engine is down.
   'src/adapters/dns/worker.ts': {
-    imports: [KERNEL, REGISTRY, ROUTING, 'src/core/dns/', 'src/adapters/dns/', TLS, LIBC, SYSTEMD],
+    imports: [
+      KERNEL,
+      REGISTRY,
+      ROUTING,
+      'src/core/dns/',
+      'src/adapters/dns/',
+      TLS,
+      PROXY,
+      LIBC,
+      SYSTEMD,
+    ],
   },
   'src/adapters/http/messages/': http(),
   'src/adapters/http/admission/': http('messages/'),

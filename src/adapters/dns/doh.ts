@@ -14,6 +14,7 @@ import { setClient } from './client-address.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import { DohBodies } from './doh-bodies.ts'
 import { DohConnections, DOH_REQUESTS_MAX, type DohExchange } from './doh-connections.ts'
+import { ReverseProxies, type ProxySettings } from '../proxy/reverse-proxies.ts'
 import { listenOn } from './listen.ts'
 import {
   disableTlsRenegotiation,
@@ -52,6 +53,7 @@ const STREAM_RESETS_MAX = 100
 
 export interface DohDeps extends Omit<QueryHandlerDeps, 'proto'> {
   readonly settings: TcpSettings
+  readonly proxies: ProxySettings
   readonly counters: AnswerCounters
   /** The responder's output buffer, large enough for any one message. */
   readonly output: Uint8Array
@@ -60,7 +62,7 @@ export interface DohDeps extends Omit<QueryHandlerDeps, 'proto'> {
 
 /** The client and HTTP response to which a DNS answer is sent. */
 interface Requester {
-  /** The remote address of the connection. */
+  /** The remote address of the connection, or the client's address that a trusted proxy reports. */
   readonly client: string
   readonly response: Http2ServerResponse
   readonly exchange: DohExchange
@@ -75,12 +77,14 @@ export class DohServer {
   readonly #servers = new Map<string, Http2SecureServer>()
   readonly #sweeper: NodeJS.Timeout
   readonly #bodies: DohBodies
+  readonly #proxies: ReverseProxies
   #identity: TlsIdentity
 
   constructor(deps: DohDeps, identity: TlsIdentity) {
     this.#deps = deps
     this.#handler = new QueryHandler({ ...deps, proto: DOH })
     this.#identity = identity
+    this.#proxies = new ReverseProxies(deps.proxies.networks, deps.proxies.clientHeader)
     this.#limits = new ConnectionLimits(PROTOS[DOH], deps.settings, deps.counters)
     this.#connections = new DohConnections(this.#limits)
     this.#bodies = new DohBodies(deps.settings.messageMs)
@@ -142,8 +146,7 @@ export class DohServer {
     const exchange = this.#connections.begin(request.socket)
     if (exchange === undefined) return abort(request)
     response.once('close', () => this.#connections.end(exchange))
-    // Use only the socket address, because forwarding headers can be forged.
-    const client = request.socket.remoteAddress ?? ''
+    const client = this.#proxies.clientAddress(request)
     const requester = { client, response, exchange }
     const parsed = parseDohRequest(request)
     if (parsed.kind === 'message') this.#begin(parsed.message, requester)

@@ -10,6 +10,7 @@ import type {
   ForwardStatusRequest,
   ForwardStatusReply,
 } from './forward/worker-messages.ts'
+import type { ProxySettings } from '../proxy/reverse-proxies.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
 import type { FromTransferProxy, ToTransferProxy } from './transfer/worker-messages.ts'
 import type { FromUpdateGate, ToUpdateGate } from './update-relay.ts'
@@ -59,6 +60,8 @@ export interface DnsWorkerData {
   /** The value of `NOTIFY_SOCKET` if systemd keeps the sockets open across restarts. */
   readonly notifySocket: string | undefined
   readonly tcp: TcpSettings
+  /** The reverse proxies that may name the client of a DoH request. */
+  readonly proxies: ProxySettings
   readonly forward: WorkerForwardSettings
 }
 

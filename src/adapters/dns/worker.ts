@@ -169,7 +169,7 @@ class DnsWorker {
     })
     this.#tcp = new DnsTcpServer(tcp(1))
     this.#dot = secure?.openDot(tcp(2))
-    const doh = { ...handlerDeps, settings: data.tcp, output: tcpOutput }
+    const doh = { ...handlerDeps, settings: data.tcp, proxies: data.proxies, output: tcpOutput }
     this.#doh = secure?.openDoh(doh)
     this.#alive = this.#startReports(table)
   }

@@ -9,6 +9,12 @@ const HOPS_MAX = 16
 
 type RequestOrigin = Pick<IncomingMessage, 'socket' | 'headers'>
 
+/** The settings `http.proxies` and `http.client_header`. */
+export interface ProxySettings {
+  readonly networks: readonly string[]
+  readonly clientHeader: string
+}
+
 /** Identifies the client of a request, using the headers that trusted reverse proxies add. */
 export class ReverseProxies {
   readonly #networks: ProxyNetworks

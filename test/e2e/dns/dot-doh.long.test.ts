@@ -299,6 +299,33 @@ describe.skipIf(!hasOpenssl)(`DNS over TLS and HTTPS ${SKIP_NOTE}`, () => {
   }
 })
 
+test.skipIf(!hasOpenssl).each([
+  ['a listed proxy', '127.0.0.1', 'REFUSED'],
+  ['anybody else', '127.0.0.9', 'NOERROR'],
+])(`DoH from %s that names an outside client ${SKIP_NOTE}`, async (_, proxy, expected) => {
+  const folder = makeDirectory()
+  const flags = [
+    ...tlsFlags(makeCertificate(folder)),
+    '--listen=127.0.0.1',
+    `--http.proxies=${proxy}`,
+  ]
+  await using server = await TestServer.start({ flags }, folder)
+  const instance = 'serviceName=web&ip=10.0.0.7&port=80'
+  await sendRequest(`${server.url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
+  const rcodeFor = async (client: string): Promise<unknown> => {
+    const type = { 'content-type': 'application/dns-message' }
+    const headers = { ':method': 'POST', ':path': '/dns-query', 'x-forwarded-for': client, ...type }
+    const { body } = await requestHttp2(
+      portIn(server.banner, 'https'),
+      headers,
+      question('web.nacos'),
+    )
+    return (decode(body) as { rcode?: string }).rcode
+  }
+  await eventually(async () => expect(await rcodeFor('10.1.1.1')).toBe('NOERROR'))
+  expect(await rcodeFor('10.1.1.1, 8.8.8.8')).toBe(expected)
+})
+
 test.skipIf(!hasOpenssl)(`an invalid certificate prevents startup ${SKIP_NOTE}`, async () => {
   const folder = makeDirectory()
   try {

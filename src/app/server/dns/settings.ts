@@ -100,7 +100,7 @@ export function dnsWorkerConfig(
   build: Build,
   { gate, tls, engine }: WorkerResources,
 ): DnsWorkerPoolOptions['shared'] {
-  const { dns } = settings
+  const { dns, http } = settings
   return {
     responder: {
       udpSize: dns.ednsUdpSize,
@@ -135,6 +135,7 @@ export function dnsWorkerConfig(
       idleMs: dns.tcpIdleMs,
       messageMs: dns.tcpMessageTimeoutMs,
     },
+    proxies: { networks: http.proxies.map(({ text }) => text), clientHeader: http.clientHeader },
   }
 }
 

@@ -48,6 +48,20 @@ test.each([
   expect(await run('record', 'list', 'printer')).toBe('no records found\n=> 0')
 })
 
+test('import accepts an empty file beside others, unless it prunes', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
+  const [empty, full] = [join(folder.path, 'empty.conf'), join(folder.path, 'lan.conf')]
+  writeFileSync(empty, '')
+  writeFileSync(full, 'host-record=nas.lan,10.0.0.5\n')
+  expect(await run('record', 'import', empty)).toContain('the file has no records')
+  const pruned = await run('record', 'import', empty, full, '--owner=git', '--prune')
+  expect(pruned).toContain(`${empty}: the file has no records`)
+  expect(await run('record', 'import', empty, full)).toMatch(/=> 0$/)
+  expect(await run('record', 'show', 'nas.lan')).toContain('10.0.0.5')
+})
+
 test('a dry run, an unquoted value and an empty argument change nothing', async () => {
   await using http = new HttpFixture()
   const run = await serve(http)

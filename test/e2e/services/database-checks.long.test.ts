@@ -161,6 +161,13 @@ test.skipIf(!HAS_MARIADB)(
     await waitForStatus(names, b, 'replica', 'replica_disconnected')
     await b.run('start slave')
     await names.waitFor(a, b)
+
+    // A stopped channel to another source does not count.
+    await b.run("change master 'billing' to master_host = '127.0.0.9'")
+    await names.waitForChecks(b, 2)
+    expect(await names.resolve('db-read')).toEqual([b.host])
+    await b.run('stop slave io_thread')
+    await waitForStatus(names, b, 'replica', 'replica_disconnected')
   },
 )
 

@@ -76,6 +76,12 @@ export class NamespaceAliases {
     return this.hasServices(parseNamespaceId(alias)) ? undefined : alias
   }
 
+  /** Returns the namespace that an alias stands for. Aliases ignore case, as DNS does. */
+  holderOf(alias: string): NamespaceId | undefined {
+    const label = alias.toLowerCase()
+    return this.configured.namespaces.get(label) ?? this.#stored.get(label)
+  }
+
   /** Takes the stored aliases from the records of all namespaces. */
   update(infos: Iterable<NamespaceInfo>): void {
     const stored = new Map<string, NamespaceId>()

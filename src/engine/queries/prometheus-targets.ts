@@ -6,6 +6,8 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
 import type { NameUseReader } from '../callers/name-use-reader.ts'
+import type { NamespaceAliases } from '../namespaces/namespace-aliases.ts'
+import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { EngineClock } from '../ports.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
@@ -33,18 +35,36 @@ interface Deps {
   readonly registry: Registry
   readonly clock: Pick<EngineClock, 'after'>
   readonly nameUses: Pick<NameUseReader, 'recordUse'>
+  readonly namespaces: Pick<Namespaces, 'has'> & {
+    readonly aliases: Pick<NamespaceAliases, 'holderOf'>
+  }
 }
 
 /** Lists the instances that a caller may see, for Prometheus service discovery. */
 export class PrometheusTargets {
   readonly #registry: Registry
   readonly #nameUses: Deps['nameUses']
+  readonly #namespaces: Deps['namespaces']
   readonly #scans: ScanQueue
 
-  constructor({ registry, clock, nameUses }: Deps) {
+  constructor({ registry, clock, nameUses, namespaces }: Deps) {
+    this.#namespaces = namespaces
     this.#nameUses = nameUses
     this.#registry = registry
     this.#scans = new ScanQueue(clock)
+  }
+
+  /**
+   * Returns the namespace that has `text` as its ID, or else as its DNS alias. Throws `not_found`
+   * if there is none, because Prometheus reports an error, but takes an empty list for the truth.
+   * A namespace in which the caller has no permission gets the same error, so it stays hidden.
+   */
+  findNamespace(grant: Grant<ListNamespaces>, text: NamespaceId): NamespaceId {
+    const exists = (id: NamespaceId): boolean =>
+      this.#namespaces.has(id) || this.#registry.snapshot.namespaces.has(id)
+    const id = exists(text) ? text : this.#namespaces.aliases.holderOf(text)
+    if (id !== undefined && exists(id) && grant.mayEnter(id)) return id
+    throw new CairnError('not_found', `no namespace that you may read has the ID or alias ${text}`)
   }
 
   /**

@@ -78,3 +78,18 @@ test('a reader of one namespace gets only that namespace, also with basic auth',
     expect((await fixture.request(`GET ${path}`, undefined, basic('prom:wrong'))).status).toBe(403)
   }
 })
+
+test('the Cairn list takes an alias, and an unknown or hidden namespace is an error', async () => {
+  await using fixture = await withInstances()
+  await fixture.text('POST /nacos/v1/console/namespaces?customNamespaceId=7f3a&namespaceName=Live')
+  await fixture.text('PUT /cairn/v1/namespace/alias?namespaceId=7f3a&alias=prod')
+  const list = '/cairn/v1/targets?namespaceId='
+  expect(await listed(fixture, `${list}prod`)).toEqual([])
+  await fixture.text(`${INSTANCE}?serviceName=orders&ip=10.0.0.9&port=80&namespaceId=7f3a`)
+  expect(await listed(fixture, `${list}prod`)).toMatchObject([{ targets: ['10.0.0.9:80'] }])
+  expect((await fixture.request(`GET ${list}prdo`)).status).toBe(404)
+  await fixture.text('POST /cairn/v1/users', 'username=prom&password=a-long-one&role=reader@dev')
+  await fixture.text('POST /cairn/v1/access/close')
+  const { status } = await fixture.request(`GET ${list}prod`, undefined, basic('prom:a-long-one'))
+  expect(status).toBe(404)
+})

@@ -41,6 +41,7 @@ class TargetsFixture {
     this.#targets = new PrometheusTargets({
       registry,
       clock: { after },
+      namespaces: { has: () => false, aliases: { holderOf: () => undefined } },
       nameUses: { recordUse: () => undefined },
     })
   }

@@ -27,14 +27,9 @@ const TARGETS_PER_TICK = 1_000
 export function nacosTargetEndpoints(deps: TargetDeps): readonly AnyEndpoint[] {
   const base = '/nacos/prometheus'
   return [
-    listTargets(deps, `GET ${base}`, () => ALL_TARGETS, nacosTargetJson),
-    listTargets(deps, `GET ${base}/namespaceId/:name`, parsePathFilter, nacosTargetJson),
-    listTargets(
-      deps,
-      `GET ${base}/namespaceId/:name/service/:name`,
-      parsePathFilter,
-      nacosTargetJson,
-    ),
+    listTargets(deps, `GET ${base}`, () => ALL_TARGETS, 'nacos'),
+    listTargets(deps, `GET ${base}/namespaceId/:name`, parsePathFilter, 'nacos'),
+    listTargets(deps, `GET ${base}/namespaceId/:name/service/:name`, parsePathFilter, 'nacos'),
   ]
 }
 
@@ -42,12 +37,7 @@ export function nacosTargetEndpoints(deps: TargetDeps): readonly AnyEndpoint[] {
  * Returns Cairn's own Prometheus service discovery endpoint, which adds `__meta_cairn_*` labels.
  */
 export function cairnTargetEndpoint(deps: TargetDeps): AnyEndpoint {
-  return listTargets(
-    deps,
-    'GET /targets',
-    ({ params }) => parseQueryFilter(params),
-    cairnTargetJson,
-  )
+  return listTargets(deps, 'GET /targets', ({ params }) => parseQueryFilter(params), 'cairn')
 }
 
 const ALL_TARGETS: ScrapeTargetsQuery = { namespace: undefined, group: undefined, name: undefined }
@@ -56,8 +46,9 @@ function listTargets(
   { targets, clock }: TargetDeps,
   route: AnyEndpoint['route'],
   parse: (request: ApiRequest) => ScrapeTargetsQuery,
-  toJson: (target: ScrapeTarget) => string,
+  dialect: 'nacos' | 'cairn',
 ): AnyEndpoint {
+  const toJson = dialect === 'nacos' ? nacosTargetJson : cairnTargetJson
   return endpoint({
     route,
     parse,
@@ -65,7 +56,12 @@ function listTargets(
     // Basic authentication is the only kind that Prometheus configurations for Nacos use.
     credentials: basicCredentials,
     async handle(query, grant) {
-      const matches = await targets.list(grant, query)
+      // Nacos knows no aliases, and returns an empty list for an unknown namespace.
+      const namespace =
+        dialect === 'nacos'
+          ? query.namespace
+          : query.namespace && targets.findNamespace(grant, query.namespace)
+      const matches = await targets.list(grant, { ...query, namespace })
       const rows: string[] = []
       for (let at = 0; at < matches.length; at += TARGETS_PER_TICK) {
         if (at > 0) await new Promise<void>((resolve) => clock.after(millis(0), resolve))

@@ -1,3 +1,4 @@
+import type { Cause } from '../core/dns/explain/causes.ts'
 import type { InvalidMetadataJson, NameStatusJson, OverrideJson, RouteJson } from './services.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
 import type { UpstreamFailure } from '../core/dns/forward/upstream-failure.ts'
@@ -12,6 +13,8 @@ export interface DnsExplainResponse {
   readonly rcode: string
   /** Explains why the answer is empty or outdated. */
   readonly hint?: string | undefined
+  /** The causes in `hint`, without its advice. Absent if there is none. */
+  readonly causes?: readonly Cause[] | undefined
   /** Names the stored record, stored zone or zone file that has the queried name. */
   readonly source?: string | undefined
   /** The facts of `source`, for programs. */

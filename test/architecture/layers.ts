@@ -183,6 +183,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/health/expiry-rule.ts',
       'src/core/dns/forward/upstream-failure.ts',
       'src/core/dns/explain/answer-source.ts',
+      'src/core/dns/explain/causes.ts',
       'src/core/dns/transfer/secondary-serial.ts',
       'src/core/dns/stored/change-warning.ts',
       'src/core/registry/route-summary.ts',
@@ -330,7 +331,12 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/registry/instance.ts',
       'src/core/registry/routing.ts',
     ],
-    types: [API, 'src/core/auth/denial-reason.ts', 'src/core/problems/problem-codes.ts'],
+    types: [
+      API,
+      'src/core/auth/denial-reason.ts',
+      'src/core/dns/explain/causes.ts',
+      'src/core/problems/problem-codes.ts',
+    ],
   },
   'src/main.ts': { imports: ['src/app/'] },
 }

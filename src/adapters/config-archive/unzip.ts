@@ -1,13 +1,8 @@
-import { isUtf8 } from 'node:buffer'
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { constants, crc32, gunzipSync } from 'node:zlib'
 import { fromBufferPromise, getFileNameLowLevel, type Entry, type ZipFile } from 'yauzl'
-import {
-  ARCHIVE_BYTES_MAX,
-  ARCHIVE_CONFIGS_MAX,
-  type OnOtherCharset,
-} from '../../core/config/exported-config.ts'
+import { ARCHIVE_BYTES_MAX, ARCHIVE_CONFIGS_MAX } from '../../core/config/exported-config.ts'
 import { isSqlDump, SQL_DUMP_ADVICE } from '../../core/config/sql-dump.ts'
 import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
 
@@ -19,6 +14,8 @@ const ENTRIES_MAX = 3 * ARCHIVE_CONFIGS_MAX
 
 /** How much of a file is examined to recognize an SQL dump. It unpacks to at most about 2 MiB. */
 const SNIFF_BYTES = 2_048
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /**
  * A ZIP archive whose central directory has been read. A corrupt archive causes a client error
@@ -57,7 +54,6 @@ export class ZipArchive {
   async read(
     names: readonly string[],
     entryBytesMax: number,
-    onOtherCharset: OnOtherCharset = 'refuse',
   ): Promise<ReadonlyMap<string, string>> {
     let bytes = 0
     for (const name of names) {
@@ -71,11 +67,8 @@ export class ZipArchive {
     const texts = new Map<string, string>()
     for (const name of names) {
       const entry = this.#entries.get(name)
-      if (entry === undefined) continue
-      const content = await withUnpackError(name, readEntry(this.#zip, entry))
-      if (isUtf8(content)) texts.set(name, content.toString())
-      else if (onOtherCharset === 'refuse')
-        throw invalid(`${name} cannot be unpacked: it is not UTF-8, so convert it first`)
+      if (entry !== undefined)
+        texts.set(name, await withUnpackError(name, readEntry(this.#zip, entry)))
     }
     return texts
   }
@@ -104,11 +97,11 @@ async function readDirectory(zip: ZipFile): Promise<ReadonlyMap<string, Entry>> 
   return entries
 }
 
-async function readEntry(zip: ZipFile, entry: Entry): Promise<Buffer> {
+async function readEntry(zip: ZipFile, entry: Entry): Promise<string> {
   const stream: Readable = await zip.openReadStreamPromise(entry)
   const content = await buffer(stream)
   if (crc32(content) !== entry.crc32) throw new Error('the checksum does not match')
-  return content
+  return UTF8.decode(content)
 }
 
 async function withUnpackError<T>(subject: string, read: Promise<T>): Promise<T> {

@@ -1,12 +1,10 @@
 import { matchesGlob, type Glob } from '../../kernel/glob.ts'
 import type { VersionId } from './ids.ts'
-import { listedReleaseOf, type Config } from './state.ts'
+import type { Config } from './state.ts'
 
 /** Filters for a config search. An undefined or empty field matches everything. */
 export interface ConfigCriteria {
   readonly ids?: ReadonlySet<VersionId>
-  /** Set to also find configs that have only gray releases, which Nacos' searches omit. */
-  readonly includesGrayOnly?: boolean
   readonly dataId: Glob | undefined
   readonly group: Glob | undefined
   readonly app: Glob | undefined
@@ -37,15 +35,14 @@ export const ALL_CONFIGS: ConfigCriteria = {
 
 export function matchesCriteria(config: Config, criteria: ConfigCriteria): boolean {
   const { ids, dataId, group, app, keyword, labels, types } = criteria
-  const { ref } = config
-  const release = criteria.includesGrayOnly === true ? listedReleaseOf(config) : config.formal
+  const { formal, ref } = config
   return (
-    release !== undefined &&
+    formal !== undefined &&
     (ids === undefined || ids.has(config.id)) &&
     matchesGlob(ref.dataId, dataId) &&
     matchesGlob(ref.group, group) &&
     matchesGlob(config.app, app) &&
-    (types.length === 0 || types.includes(release.type)) &&
+    (types.length === 0 || types.includes(formal.type)) &&
     (labels.length === 0 ||
       labels.some((glob) => config.labels.some((label) => matchesGlob(label, glob)))) &&
     (keyword === undefined || matchesKeyword(config, keyword))

@@ -29,7 +29,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.keyboard.press('/')
       await page.keyboard.type('ordres.nacos')
       await page.keyboard.press('Enter')
-      await page.getByText('No service matches this name').waitFor()
+      await page.getByText(/no service \w+ in public/).waitFor()
       await page.getByRole('link', { name: 'orders.nacos' }).press('Enter')
       const answer = page.getByRole('region', { name: 'Answer' })
       await answer.getByText('10.0.0.1', { exact: true }).waitFor()
@@ -55,7 +55,7 @@ test.skipIf(!HAS_CHROMIUM)(
       await answer.getByText('The name is in the local zone good.example').waitFor()
       await page.getByLabel('Type').selectOption('MX')
       await page.getByRole('button', { name: 'Query', exact: true }).press('Enter')
-      await answer.getByText('The name has no record of this type').waitFor()
+      await answer.getByText('the name has only these record types').waitFor()
       await answer.getByRole('link', { name: 'A', exact: true }).press('Enter')
       await answer.getByText('10.0.0.9', { exact: true }).waitFor()
       await lookUp('10.0.0.1:80')
@@ -69,5 +69,37 @@ test.skipIf(!HAS_CHROMIUM)(
       await answer.waitFor()
       expect(await page.getByLabel('Client IP').inputValue()).toBe('')
     })
+  },
+)
+
+test.skipIf(!HAS_CHROMIUM)(
+  "the DNS page gives the cause at an alias's end, and follows records (skipped without Chromium)",
+  async () => {
+    await using server = await TestServer.start({ flags: ['--dns.forward-zones=ad=127.0.0.1:9'] })
+    const api = new NacosApi(server.url)
+    const add = (name: string, value: string) =>
+      api.call('POST', `/cairn/v1/record?name=${name}&values=${value}&acceptAll=true`)
+    await add('mail.corp.example', 'ghs.googlehosted.com')
+    await add('l1.corp.example', 'l2.corp.example')
+    await add('l2.corp.example', 'l1.corp.example')
+    await browser.visit(`${server.url}/#/dns?name=l1.corp.example`, async (page) => {
+      const answer = page.getByRole('region', { name: 'Answer' })
+      await answer.getByText(/chain loops at l1.corp.example/).waitFor()
+
+      await page.goto(`${server.url}/#/dns?name=mail.corp.example`)
+      await answer.getByText(/ghs.googlehosted.com.*no forwarders are configured/).waitFor()
+      expect(await answer.innerText()).not.toContain('special-use')
+
+      await page.goto(`${server.url}/#/dns?name=new.corp.example`)
+      await answer.getByText(/no forwarders are configured/).waitFor()
+      expect(await answer.innerText()).not.toContain('has no A records')
+      await add('new.corp.example', '10.0.0.7')
+      await answer.getByText('10.0.0.7', { exact: true }).waitFor()
+    })
+    await browser.visit(
+      `${server.url}/#/dns?name=l1.corp.example`,
+      (page) => page.getByText(/CNAME 链.*循环/).waitFor(),
+      { locale: 'zh-CN' },
+    )
   },
 )

@@ -184,7 +184,7 @@ describe.skipIf(!HAS_CHROMIUM)('the console (skipped without Chromium)', () => {
       await find('orders.y', 'orders.yaml')
       await page.getByRole('heading', { name: 'orders.yaml' }).waitFor()
       await find('fund.nacos', 'This name does not resolve: see why')
-      await page.getByText('No service matches this name').waitFor()
+      await page.getByText(/no service \w+ in public/).waitFor()
     })
   })
 

@@ -98,8 +98,9 @@ test('explain shows unauthorized callers only their DNS view, and readers more',
   expect(await cairn('why', NAME, '--client', INSIDE)).toContain('10.0.0.1')
   const output = await runCairn(['why', NAME, '--client', OUTSIDE, port], { folder: server.folder })
   expect(output.stdout).toContain('dns.namespace_networks restricts')
-  const { hint, ...rest } = await explain(OUTSIDE, `name=${NAME}`)
+  const hidden = await explain(OUTSIDE, `name=${NAME}`)
   const never = await explain(OUTSIDE, 'name=orders.default.prodd.nacos')
-  expect({ ...rest, name: '' }).toEqual({ ...never, name: '', hint: undefined })
-  expect(hint).toBe(String(never['hint']).replace('prodd', 'prod'))
+  expect({ ...hidden, name: '' }).toEqual(
+    JSON.parse(JSON.stringify({ ...never, name: '' }).replaceAll('prodd', 'prod')),
+  )
 })

@@ -4,8 +4,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dataOf, dig, HAS_DIG } from '../../support/dig.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
-import type { CairnRunResult } from '../../support/server.ts'
+import {
+  eventually,
+  makeDirectory,
+  runCairn,
+  TestServer,
+  type CairnRunResult,
+} from '../../support/server.ts'
 
 /** All of 127.0.0.0/8 is loopback, so tests can simulate clients in different networks. */
 const OFFICE = '127.1.2.3'
@@ -132,7 +137,7 @@ test('why names the view that hides the target of a CNAME, but only to its reade
   await succeed('record', 'add', 'gone.corp.example', 'CNAME', 'gone.nacos', '--accept-all')
   expect(await why('db.corp.example', LAB)).toContain('dns.namespace_networks restricts')
   expect(await why('db.corp.example', OFFICE)).toContain('10.9.0.1')
-  expect(await why('gone.corp.example', LAB)).toContain("the alias's target does not exist")
+  expect(await why('gone.corp.example', LAB)).toContain('has no answer: no service gone')
 
   const addUser = `${server.url}/cairn/v1/users?username=ops&password=first-of-ops`
   await sendRequest(addUser, { method: 'POST' })

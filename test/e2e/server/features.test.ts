@@ -328,7 +328,7 @@ test('a service notes unequal shares of two ports on one address', async () => {
 
 test('an ALIAS follows its service, and commands take its name', async () => {
   await outputOf('record add store.example ALIAS store.nacos')
-  expect(await outputOf('why store.example')).toContain("the ALIAS's service does not exist")
+  expect(await outputOf('why store.example')).toContain('has no answer: no service store')
   await define('store', { instances: ['10.9.1.1:80'], check: { type: 'none' } })
   await expectAnswer('store.example', '10.9.1.1')
   expect(await outputOf('why store.example')).toMatch(/ALIAS of: store\.nacos\.[^]*10\.9\.1\.1:80/)

@@ -154,6 +154,7 @@ function redactFor(grant: Grant<ReadOwnAccount>, explanation: Explanation): Visi
     selection: undefined,
     answers: [],
     instances: [],
+    cause: undefined,
   }
   return { ...explanation, ...redacted, hidden, hint }
 }
@@ -187,7 +188,9 @@ function explanationToJson(
 ): Omit<DnsExplainResponse, 'instances'> {
   const inAnswer = instances.filter(({ isIncluded }) => isIncluded).length
   const { name, type, rcode, hidden, suggestion: meant, isTruncated, serial } = explanation
-  const hint = [explanation.hint, explanation.note].filter(Boolean).join('; ') || undefined
+  const reasons = [explanation, ...(explanation.notes ?? [])]
+  const hint = reasons.flatMap((reason) => reason.hint ?? []).join('; ') || undefined
+  const causes = reasons.flatMap(({ cause }) => cause ?? [])
   const { answers, location: place, forwarded, service, selection } = explanation
   return exactly({
     name,
@@ -195,6 +198,7 @@ function explanationToJson(
     client: question.client,
     rcode,
     hint,
+    causes: causes.length > 0 ? causes : undefined,
     ...(explanation.source && sourceFields(explanation.source)),
     aliasTarget: explanation.aliasTarget,
     hidden,

@@ -1,5 +1,4 @@
 import { BETA } from '../../../core/config/state.ts'
-import { booleanParam } from '../../../core/nacos/params.ts'
 import {
   parseAuthor,
   parseChannel,
@@ -13,7 +12,6 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import { writesConfig } from '../auth-actions.ts'
 import type { ConfigApiVersion } from './api-version.ts'
-import { parseConfigPrecondition } from '../config-precondition.ts'
 
 export function publishConfigEndpoint(
   configs: ConfigStore,
@@ -31,18 +29,18 @@ export function publishConfigEndpoint(
         casMd5: request.header('casmd5'),
         isNew: request.header('if-none-match') === '*',
       }
-      const config = parseConfigRef(params, dialect)
-      const publication = {
-        ...parsePublication(params, headers, dialect),
-        importMode: parseImportMode(params),
-        promotesDetails: booleanParam(params, 'promoteDetails', false),
+      return {
+        config: parseConfigRef(params, dialect),
+        publication: {
+          ...parsePublication(params, headers, dialect),
+          importMode: parseImportMode(params),
+        },
+        author: parseAuthor(params),
       }
-      const check = parseConfigPrecondition(params, publication.channel)
-      return { config, publication, author: parseAuthor(params), check }
     },
     access: writesConfig,
-    handle: ({ publication, author, check }, grant) =>
-      mapMaybePromise(configs.publish(grant, publication, author, check), (outcome) => {
+    handle: ({ publication, author }, grant) =>
+      mapMaybePromise(configs.publish(grant, publication, author), (outcome) => {
         return outcome === 'stale' ? casFailure : wrap('true')
       }),
   })
@@ -85,14 +83,13 @@ export function removeConfigEndpoint(
   const done = isBeta ? report('stop beta ok', 'true') : wrap('true')
   return endpoint({
     route: `DELETE ${path}`,
-    parse({ params }) {
-      const config = parseConfigRef(params, dialect)
-      const channel = isBeta ? BETA : parseChannel(params)
-      const check = parseConfigPrecondition(params, channel)
-      return { config, channel, author: parseAuthor(params), check }
-    },
+    parse: (request) => ({
+      config: parseConfigRef(request.params, dialect),
+      channel: isBeta ? BETA : parseChannel(request.params),
+      author: parseAuthor(request.params),
+    }),
     access: writesConfig,
-    handle: ({ channel, author, check }, grant) =>
-      mapMaybePromise(configs.remove(grant, channel, author, undefined, check), () => done),
+    handle: ({ channel, author }, grant) =>
+      mapMaybePromise(configs.remove(grant, channel, author), () => done),
   })
 }

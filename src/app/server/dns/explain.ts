@@ -1,16 +1,17 @@
+import { because, reasonOfAlias, type Reason } from '../../../core/dns/explain/causes.ts'
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import { mayReadExplainedService } from '../../../adapters/http/cairn/dns-explain.ts'
 import type { Explainer, Explanation, ExplainQuery } from '../../../core/dns/explain/explainer.ts'
 import { explainUserInput } from '../../../core/dns/explain/explain-input.ts'
-import { joinHints, withForwardedAnswer } from '../../../core/dns/explain/forwarded-answer.ts'
-import { followCnames } from '../../../core/dns/explain/follow-cnames.ts'
+import { withForwardedAnswer, withReason } from '../../../core/dns/explain/forwarded-answer.ts'
 import {
-  describeHiddenTarget,
-  suggestName,
-  type SuggestionDeps,
-} from '../../../core/dns/explain/name-suggestion.ts'
-import { EDE, TYPE } from '../../../core/dns/protocol.ts'
-import { SERVFAIL_HINTS } from '../../../core/dns/explain/servfail-hints.ts'
+  explainTargetOf,
+  findChainDefect,
+  findPlainReason,
+  followCnames,
+} from '../../../core/dns/explain/follow-cnames.ts'
+import { suggestName } from '../../../core/dns/explain/name-suggestion.ts'
+import { TYPE } from '../../../core/dns/protocol.ts'
 import { buildQueryPacket } from '../../../core/dns/explain/build-query.ts'
 import { isSubdomain, lowerName, parseName } from '../../../core/dns/name.ts'
 import { typeName } from '../../../core/dns/rdata/type-names.ts'
@@ -54,90 +55,126 @@ type Explain<Outcome = Explanation> = (
 export function createExplainHandler(
   deps: ExplainDeps,
 ): Explain<Explanation | Promise<Explanation>> {
-  const { snapshot, settings, forwarding } = deps
-  const { dns } = settings
-  const explainOne: Explain = (question, grant) => {
-    const explanation = explainVisible(deps, question, grant)
-    if (explanation.aliasTarget !== undefined) return explainAlias(explanation, grant)
-    const target = findMissingTarget(explanation)
-    if (target !== undefined) {
-      const hint = describeHiddenTarget(target, dns.zone, snapshot(), toSuggestionDeps(deps, grant))
-      return { ...explanation, hint: hint ?? explanation.hint }
-    }
-    const isUnknownYet = explanation.location.kind === 'not_ready'
-    if (!isUnexplained(explanation) && !isUnknownYet) return explanation
-    const miss = suggestName(question.name, dns.zone, snapshot(), toSuggestionDeps(deps, grant))
-    // The service may still appear, so a similar one is only mentioned.
-    if (isUnknownYet) return { ...explanation, hint: joinHints(explanation.hint, miss ?? {}) }
-    const isElsewhere = explanation.location.kind === 'elsewhere'
-    return { ...explanation, ...(miss ?? (isElsewhere && { hint: NO_UPSTREAM_HINT })) }
-  }
   return (question, grant) => {
-    const zone = dns.zone[0] ?? ''
-    const explain = (query: ExplainQuery): Explanation => explainOne(query, grant)
-    const found = explainUserInput(question, zone, explain, forwarding.isEnabled)
-    // A typed name of one label means a service, or else the stored record of that name.
-    const { tree } = deps.records
-    const typed = `${question.name.toLowerCase()}.`
-    const name = /^[\w-]+$/.test(question.name) ? tree.complete(typed) : typed
-    const isRecord = found.service === undefined && tree.nodes.get(name)?.entry
-    const record = isRecord && found.name !== name ? explain({ ...question, name }) : found
-    // The completed name would reveal a record that is withheld from the caller.
-    const own =
-      record.withheld === 'record' && record.location.kind === 'elsewhere' ? found : record
-    const source = describeSource(deps.records, own)
-    const isDangling =
-      source?.kind === 'stored' && own.rcode === 'NXDOMAIN' && own.answers.length > 0
-    const hint = own.hint ?? (isDangling ? "the alias's target does not exist" : undefined)
-    const explanation = { ...own, source, hint }
-    if (explanation.cnameTarget === undefined)
-      return addForwarded(deps, noteRejectedFile(deps, explanation), question, grant)
-    if (!isReadable(explanation, grant)) return explanation
+    const explanation = explainInput(deps, question, grant)
     const type = typeName(explanation.type)
-    return followCnames(explanation, (name) => {
-      const target = explainVisible(deps, { ...question, name, type }, grant)
-      if (!isReadable(target, grant)) return undefined
-      const isSkipped = question.isOwnOnly === true && target.location.kind === 'elsewhere'
-      if (isSkipped && forwarding.isEnabled) return { ...target, hint: OWN_ONLY_HINT }
-      return addForwarded(deps, target, question, grant)
-    })
+    const explainTarget = (name: string): Explanation | undefined | Promise<Explanation> => {
+      const query = { ...question, name, type, isTyped: false }
+      const target = withSource(deps, explainLocal(deps, query, grant))
+      return isReadable(target, grant) ? addForwarded(deps, target, query, grant) : undefined
+    }
+    if (explanation.cnameTarget !== undefined)
+      return isReadable(explanation, grant) ? followCnames(explanation, explainTarget) : explanation
+    const whole = addForwarded(deps, noteRejectedFile(deps, explanation), question, grant)
+    return whole instanceof Promise
+      ? whole.then((forwarded) => explainChainEnd(forwarded, explainTarget))
+      : explainChainEnd(whole, explainTarget)
   }
 }
 
-function toSuggestionDeps(
-  { aliases, titleOf, visibility, explainer }: ExplainDeps,
+/** Explains the name that the user's input most likely means, from the local zones. */
+function explainInput(
+  deps: ExplainDeps,
+  question: ExplainQuery,
   grant: Grant<ReadOwnAccount>,
-): SuggestionDeps {
-  return {
+): Explanation {
+  const zone = deps.settings.dns.zone[0] ?? ''
+  const explain = (query: ExplainQuery): Explanation => explainLocal(deps, query, grant)
+  const found = explainUserInput(question, zone, explain, deps.forwarding.isEnabled)
+  // A typed name of one label means a service, or else the stored record of that name.
+  const { tree } = deps.records
+  const typed = `${question.name.toLowerCase()}.`
+  const name = /^[\w-]+$/.test(question.name) ? tree.complete(typed) : typed
+  const isRecord = found.service === undefined && tree.nodes.get(name)?.entry
+  const record = isRecord && found.name !== name ? explain({ ...question, name }) : found
+  // The completed name would reveal a record that is withheld from the caller.
+  const isWithheld = record.withheld === 'record' && record.location.kind === 'elsewhere'
+  return withSource(deps, isWithheld ? found : record)
+}
+
+/** Explains one name from the local zones. */
+function explainLocal(
+  deps: ExplainDeps,
+  question: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): Explanation {
+  const explanation = explainVisible(deps, question, grant)
+  if (explanation.aliasTarget !== undefined) return explainAlias(deps, explanation, question, grant)
+  const isUnknownYet = explanation.location.kind === 'not_ready'
+  if (!isUnexplained(explanation) && !isUnknownYet) return explanation
+  const miss = explainMiss(deps, question, grant)
+  if (!isUnknownYet) return { ...explanation, ...(miss ?? findPlainReason(explanation)) }
+  // The service may still appear, so a similar one is only mentioned.
+  const hints = [explanation.hint, miss?.suggestion && miss.hint]
+  return { ...explanation, hint: hints.filter(Boolean).join('; ') }
+}
+
+/** Says why a name matches no service. Call it right after the simulation of that client. */
+function explainMiss(
+  { aliases, titleOf, visibility, explainer, snapshot, settings }: ExplainDeps,
+  question: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): ReturnType<typeof suggestName> {
+  const views = [...explainer.views]
+  return suggestName(question.name, settings.dns.zone, snapshot(), {
     aliases: aliases.labels,
     nameOf: (ref) => aliases.nameOf(ref),
     titleOf,
     mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
     isHidden: (namespace) => {
       const view = visibility.viewOf(namespace)
-      return view !== undefined && !explainer.views.includes(view)
+      return view !== undefined && !views.includes(view)
     },
-  }
+    existsInView: () =>
+      explainer.explain({ ...question, sight: 'everything' }).service !== undefined,
+  })
 }
 
-/** Returns the target of the answer's last CNAME, if the client is told that it does not exist. */
-function findMissingTarget({ rcode, service, answers }: Explanation): string | undefined {
+/** Names the record or zone that has the name. A hidden record outranks other local causes. */
+function withSource({ records }: ExplainDeps, explanation: Explanation): Explanation {
+  const source = describeSource(records, explanation)
+  const isMissing = MISSING_CAUSES.has(explanation.cause?.code) && !explanation.aliasTarget
+  const isHidden = source?.hidesRecord === true && isMissing
+  return { ...explanation, source, ...(isHidden && because('record_hidden', source.zone)) }
+}
+
+const MISSING_CAUSES: ReadonlySet<unknown> = new Set(['no_record', 'no_service', 'only_subdomains'])
+
+/** Gives an answer that ends with a CNAME the reason that a query for its target gets. */
+function explainChainEnd(
+  explanation: Explanation,
+  explainTarget: (name: string) => Explanation | undefined | Promise<Explanation>,
+): Explanation | Promise<Explanation> {
+  const { answers, type, selection, aliasTarget } = explanation
   const last = answers.at(-1)
-  const isMissing = rcode === 'NXDOMAIN' && service === undefined && last?.type === TYPE.CNAME
-  return isMissing ? last.data : undefined
+  const isAnswered = last?.type !== TYPE.CNAME || type === TYPE.CNAME || type === TYPE.ANY
+  if (isAnswered || selection !== undefined || aliasTarget !== undefined) return explanation
+  const defect = findChainDefect(answers)
+  if (defect !== undefined) return { ...explanation, ...defect }
+  const target = explainTarget(last.data)
+  if (target === undefined) return { ...explanation, ...because('service_unreadable', last.data) }
+  const complete = (end: Explanation): Explanation => ({ ...explanation, ...explainTargetOf(end) })
+  return target instanceof Promise ? target.then(complete) : complete(target)
 }
 
 /** DNS does not reveal an ALIAS's target, so only readers of the record or the service see it. */
-function explainAlias(explanation: Explanation, grant: Grant<ReadOwnAccount>): Explanation {
+function explainAlias(
+  deps: ExplainDeps,
+  explanation: Explanation,
+  question: ExplainQuery,
+  grant: Grant<ReadOwnAccount>,
+): Explanation {
   const { name, service, answers, rcode, location } = explanation
   const owner = answers.findLast(({ type }) => type === TYPE.CNAME)?.data ?? name
   const isShown =
     grant.mayAccessRecords('read', toNameText(parseName(owner)), false) ||
     (service !== undefined && isReadable(explanation, grant))
-  const shown = { ...explanation, aliasTarget: isShown ? explanation.aliasTarget : undefined }
+  const aliasTarget = isShown ? explanation.aliasTarget : undefined
+  const shown = { ...explanation, aliasTarget }
   if (service !== undefined || rcode === 'SERVFAIL' || location.kind === 'records') return shown
-  const hint = "the ALIAS's service does not exist, or a view hides it from this client"
-  return { ...shown, hint, location: { ...location, kind: 'none' } }
+  const miss = aliasTarget && explainMiss(deps, { ...question, name: aliasTarget }, grant)
+  const reason = miss ? reasonOfAlias(aliasTarget, miss) : because('alias_unserved')
+  return { ...shown, ...reason, location: { ...location, kind: 'none' } }
 }
 
 /** Says so if the answer comes from an earlier version of a zone than its file holds. */
@@ -149,10 +186,8 @@ function noteRejectedFile({ zones, settings }: ExplainDeps, explanation: Explana
     .filter((apex) => apex.endsWith('.') && isSubdomain(name, parseName(apex)))
     .toSorted((a, b) => b.length - a.length)
   if (!broken.some(({ zone }) => zone === closest)) return explanation
-  const note =
-    `the zone file of ${closest} has errors, so its last valid version answers; ` +
-    'see cairn server --check-config'
-  return { ...explanation, hint: [explanation.hint, note].filter(Boolean).join('; ') }
+  const notes = [...(explanation.notes ?? []), because('zone_outdated', closest)]
+  return { ...explanation, notes }
 }
 
 function isUnexplained({ service, answers, hint }: Explanation): boolean {
@@ -189,7 +224,7 @@ function explainVisible(
       ? plain.withheld !== undefined && wider.withheld === undefined && mayReadName(plain, grant)
       : isReadable(wider, grant)
   if (!isShown) return explainRefusal(plain, question, grant)
-  return isImplied ? { ...wider, note: describeHiding(deps, wider, question.client) } : wider
+  return isImplied ? { ...wider, notes: [describeHiding(deps, wider, question.client)] } : wider
 }
 
 function mayReadName({ name }: Explanation, grant: Grant<ReadOwnAccount>): boolean {
@@ -205,19 +240,15 @@ function explainRefusal(
   const { withheld, location } = explanation
   if (withheld === undefined) return explanation
   if (withheld === 'record' && !mayReadName(explanation, grant)) return explanation
-  const hint =
-    `${client} is not nearby, so it sees only zones and its views; ` +
-    'to admit it, add its network to dns.recursion_allow or to a view (dns.namespace_networks)'
-  return { ...explanation, hint, location: { ...location, kind: 'none' } }
+  const reason = because('not_nearby', client)
+  return { ...explanation, ...reason, location: { ...location, kind: 'none' } }
 }
 
-function describeHiding({ visibility }: ExplainDeps, shown: Explanation, client: string): string {
+function describeHiding({ visibility }: ExplainDeps, shown: Explanation, client: string): Reason {
   const namespace = shown.service?.namespace
-  const cause =
-    namespace !== undefined && visibility.viewOf(namespace) !== undefined
-      ? `a view (dns.namespace_networks) hides this name from ${client}`
-      : `DNS refuses this name to ${client}, which is not nearby (dns.recursion_allow)`
-  return `${cause}; to see a client's answer, add --client ADDRESS`
+  const hasView = namespace !== undefined && visibility.viewOf(namespace) !== undefined
+  const { cause } = because(hasView ? 'caller_outside_view' : 'caller_not_nearby', client)
+  return { cause, hint: `${cause.text}; to see a client's answer, add --client ADDRESS` }
 }
 
 /** Adds the upstream answer if the name is forwarded and the caller may see that answer. */
@@ -229,12 +260,12 @@ function addForwarded(
 ): Explanation | Promise<Explanation> {
   const isElsewhere = explanation.location.kind === 'elsewhere'
   if (!isElsewhere || !forwarding.isEnabled) return explanation
-  if (question.isOwnOnly === true) return explanation
+  if (question.isOwnOnly === true) return withReason(explanation, because('not_forwarded'))
   // Behind a proxy that is not configured, an unauthenticated client appears to be local.
-  if (grant.isUnprivileged) return { ...explanation, hint: joinHints(LOGIN_HINT, explanation) }
+  if (grant.isUnprivileged) return withReason(explanation, because('login_needed'))
   // A query on behalf of another client could reveal data from that client's upstream servers.
   if (question.client !== grant.address && !grant.isAdmin) {
-    return { ...explanation, hint: joinHints(ADMIN_ONLY_HINT, explanation) }
+    return withReason(explanation, because('admin_needed'))
   }
   const { buffer } = buildQueryPacket(parseName(explanation.name), explanation.type)
   return workers.resolveForwarded(new Uint8Array(buffer), question.client).then((forwarded) => {
@@ -244,17 +275,11 @@ function addForwarded(
     const isLocal = merged.answers.some(({ name }) =>
       settings.dns.zone.some((apex) => isBelow(name, apex)),
     )
-    return isLocal && !grant.isAdmin ? { ...merged, answers: [], hint: LOCAL_TARGET_HINT } : merged
+    if (!isLocal || grant.isAdmin) return merged
+    return { ...merged, answers: [], ...because('upstream_to_service') }
   })
 }
 
 function isBelow(name: string, zone: string): boolean {
   return name.toLowerCase().endsWith(`.${zone}`)
 }
-
-const LOCAL_TARGET_HINT = 'the upstream answer points to a local service: query that name directly'
-const OWN_ONLY_HINT = 'this name is forwarded, and the request has forward=false'
-const LOGIN_HINT = 'this name is forwarded: authenticate to see the upstream answer'
-const ADMIN_ONLY_HINT =
-  'this name is forwarded: only an administrator can query on behalf of another client'
-const NO_UPSTREAM_HINT = SERVFAIL_HINTS.get(EDE.NOT_AUTHORITATIVE) ?? ''

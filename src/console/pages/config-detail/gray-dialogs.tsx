@@ -13,8 +13,7 @@ import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 import { useEdit } from '../../components/use-edit.ts'
-import { baseOf, reconcileDraft } from './draft.ts'
-import { formOf } from './publish-draft.ts'
+import { dataKeyOf } from './draft.ts'
 
 const MODES = ['addresses', 'tag'] as const
 /** The most client addresses that the dialog offers as checkboxes. Others must be typed. */
@@ -46,7 +45,7 @@ export function StartGrayDialog({ editor, onClose }: Props) {
   })
   const save = (): Promise<void> =>
     edit.save({ [label]: texts.start }, (_, from) =>
-      startGrayRelease(editor, target, releaseIn(from)),
+      startGrayRelease(editor, target, releaseIn(from)?.md5 ?? ''),
     )
   const replaced = releaseIn(editor.config)
   const clients = editor.clients.value?.clients ?? []
@@ -86,21 +85,12 @@ export function StartGrayDialog({ editor, onClose }: Props) {
       )}
       <div class="effect">
         <p>{texts.matching(matching.length)}</p>
-        {replaced && <p class="note warn">{describeReplacement(replaced, addresses)}</p>}
+        {replaced && (
+          <p class="note warn">{texts.replaces(configTexts().version(replaced.number))}</p>
+        )}
       </div>
     </FormDialog>
   )
-}
-
-/** Says which release a new one replaces, and which addresses a new beta leaves out. */
-function describeReplacement(
-  { number, target }: GrayRelease,
-  addresses: readonly string[],
-): string {
-  const texts = grayTexts()
-  const left = target.addresses?.filter((address) => !addresses.includes(address)) ?? []
-  const replaces = texts.replaces(configTexts().version(number))
-  return left.length === 0 ? replaces : `${replaces} ${texts.loseBeta(left.join(', '))}`
 }
 
 interface FieldProps {
@@ -176,9 +166,9 @@ function TagField({ known, text, setText }: FieldProps) {
 }
 
 async function startGrayRelease(
-  { configId, draft, setConfig }: ConfigEditor,
+  { configId, config, draft, setConfig }: ConfigEditor,
   target: GrayTarget,
-  replaced: GrayRelease | undefined,
+  expectedMd5: string,
 ): Promise<void> {
   if (draft === undefined) return
   const texts = grayTexts()
@@ -186,18 +176,13 @@ async function startGrayRelease(
   if (invalid !== undefined) throw new Error(texts.notAnAddress(invalid))
   // A promotion merges only what is published after the start, so the draft must be up to date.
   const fresh = await fetchConfig(configId)
-  const result = reconcileDraft(draft, baseOf(fresh, draft.base.type))
-  const isDescribed = result.kind === 'described' && result.draft.collisions === undefined
-  if (result.kind !== 'current' && !isDescribed) {
+  if ((fresh.published?.md5 ?? '') !== draft.base.md5) {
     setConfig(fresh)
     throw new Error(texts.draftOutdated)
   }
-  await postConfig(configId, {
-    ...(await formOf(configId, isDescribed ? result.draft : draft)),
-    target,
-    expected: { revision: fresh.revision, number: replaced?.number ?? null },
-    expectedMd5: replaced?.md5 ?? '',
-  })
+  const encryptedDataKey = dataKeyOf(draft)
+  const about = config.about ?? draft.about
+  await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
   toast(texts.started)
   await toastOnError(fetchConfig(configId).then(setConfig))
 }

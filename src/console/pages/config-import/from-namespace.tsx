@@ -5,7 +5,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { namespaceOptions } from '../../components/select.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
-import { findCloneRequest, hasRenames, type CloneRequest } from '../config-list/clone-request.ts'
+import { cloneRequest, hasRenames, type CloneRequest } from '../config-list/clone-request.ts'
 import { ImportFlow, ImportHeader } from './import-flow.tsx'
 import { namespaceReader } from './copy.ts'
 import { renameSource, type ImportSource } from './plan.ts'
@@ -17,26 +17,10 @@ export function FromNamespace() {
   const namespaces = otherNamespaces.value
   const { query } = currentRoute.value
   const requestedId = query.get('from')
-  const chosen = query.get('chosen')
-  const request = useMemo(() => (chosen === null ? undefined : findCloneRequest(chosen)), [chosen])
-  if (chosen !== null && request?.from !== requestedId) {
-    return (
-      <>
-        <ImportHeader title={texts.compare} />
-        <section class="panel empty-page">
-          {texts.selectionGone}
-          <a
-            class="button small"
-            href={linkTo(['configs'], { namespace: requestedId ?? undefined })}
-          >
-            {texts.selectAgain}
-          </a>
-        </section>
-      </>
-    )
-  }
+  const isCloning = query.has('chosen') && cloneRequest.value?.from === requestedId
+  const names = isCloning ? cloneRequest.value?.names : undefined
   // Only clones, which may be renamed, can come from the current namespace.
-  const sources = request === undefined ? namespaces : me.value?.namespaces
+  const sources = isCloning ? me.value?.namespaces : namespaces
   const from = sources?.find(({ id }) => id === requestedId) ?? namespaces[0]
   if (from === undefined) {
     return (
@@ -46,7 +30,7 @@ export function FromNamespace() {
       </>
     )
   }
-  return <NamespaceComparison key={`${from.id} ${chosen}`} from={from} names={request?.names} />
+  return <NamespaceComparison key={from.id} from={from} names={names} />
 }
 
 interface ComparisonProps {
@@ -65,15 +49,14 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })
   const source = useMemo((): ImportSource | undefined => {
     if (sourceQuery.value === undefined) return undefined
-    const { count, configs } = sourceQuery.value
-    const offers = configs.filter(({ isGrayOnly }) => !isGrayOnly)
+    const { count, configs: offers } = sourceQuery.value
     const only = names && new Set(names.keys())
     const other = { id, mayWrite: mayWriteConfigs, href, refetch: sourceQuery.refetch }
     const whole = {
       name,
       isArchive: false,
       offers,
-      isCut: count > configs.length,
+      isCut: count > offers.length,
       only,
       read: namespaceReader(id),
     }

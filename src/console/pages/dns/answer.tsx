@@ -12,7 +12,7 @@ import { formatAddress } from '../../../kernel/address.ts'
  */
 export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainResponse }) {
   const texts = dnsTexts()
-  const { name, type, rcode, answer, hidden } = explanation
+  const { name, type, rcode, answer } = explanation
   const { address = '127.0.0.1', port = 53 } = me.value?.dns ?? {}
   const bareName = withoutDot(name)
   const server = formatAddress(address, port)
@@ -23,9 +23,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
         <span class="end">{texts.from(rcode, server)}</span>
       </header>
       <pre class="screen wrapped">
-        {answer.length === 0 && (
-          <i>{hidden === undefined ? texts.noRecords(bareName, type) : texts.hidden}</i>
-        )}
+        {answer.length === 0 && <i>{describeEmptyAnswer(explanation)}</i>}
         {answer.map((record, i) => (
           <>
             {i > 0 && '\n'}
@@ -48,4 +46,11 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
       </p>
     </section>
   )
+}
+
+function describeEmptyAnswer({ name, type, rcode, hidden }: DnsExplainResponse): string {
+  const texts = dnsTexts()
+  if (hidden !== undefined) return texts.hidden
+  if (rcode === 'NOERROR') return texts.noRecords(withoutDot(name), type)
+  return rcode === 'NXDOMAIN' ? texts.noSuchName(withoutDot(name)) : texts.noAnswer(rcode)
 }

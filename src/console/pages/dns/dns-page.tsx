@@ -1,3 +1,4 @@
+import { usePolling } from '../../api/use-polling.ts'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import type { ServiceSummaryJson } from '../../../api/services.ts'
 import { me, namespaceLabel, namespaceName } from '../../api/me.ts'
@@ -16,6 +17,7 @@ import { ZonesPanel } from './zones.tsx'
 
 /** The number of example names suggested before the first query. */
 const EXAMPLE_COUNT = 5
+const POLL_MS = 2_000
 
 /** Shows the DNS answer that a client would get, and why. The query is stored in the URL. */
 export function DnsPage() {
@@ -70,6 +72,7 @@ function Lookup({ name, type, client }: LookupProps) {
       changed === '' ||
       (subject !== 'config' && `${group}@@${changed}` === query.value?.service?.name),
   )
+  usePolling(query.refetch, query.value && lacksEvents(query.value) ? POLL_MS : undefined)
   const { refusal } = query
   return (
     <>
@@ -93,6 +96,16 @@ function Lookup({ name, type, client }: LookupProps) {
       )}
     </>
   )
+}
+
+/**
+ * Only the services of the selected namespace have live events. No record has any, and neither has
+ * the end of a drain.
+ */
+function lacksEvents({ service, answer, aliasTarget, instances }: DnsExplainResponse): boolean {
+  const isAlias = aliasTarget !== undefined || answer.some(({ type }) => type === 'CNAME')
+  const isDraining = instances.some(({ reason }) => reason === 'leaving')
+  return isAlias || isDraining || service?.namespace !== namespaceId.value
 }
 
 /** Points out a service of another namespace, or services of the same name in other groups. */

@@ -1,6 +1,7 @@
+import { causeTexts } from './cause-texts.ts'
 import type { ComponentChildren } from 'preact'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
-import { me, namespaceLabel } from '../../api/me.ts'
+import { namespaceLabel } from '../../api/me.ts'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { currentRoute, linkTo } from '../../foundation/router.ts'
 import { dnsTexts } from './texts.tsx'
@@ -12,7 +13,7 @@ export interface ExplanationStep {
 
 /** Returns the human-readable steps that led to a DNS answer. */
 export function explanationSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
-  const { service, decided, answer, truncated, hint } = explanation
+  const { service, decided, answer, truncated } = explanation
   const texts = dnsTexts()
   const [ttl] = answer.map((record) => record.ttl)
   return [
@@ -20,10 +21,9 @@ export function explanationSteps(explanation: DnsExplainResponse): readonly Expl
     ...aliasSteps(explanation),
     ...(service === undefined ? placeSteps(explanation) : [serviceStep(service)]),
     ...routingSteps(explanation),
-    ...(decided === undefined ? typeSteps(explanation) : choiceSteps(explanation, decided)),
-    ...(decided?.because === 'cname' && hint !== undefined
-      ? [{ title: texts.noTargetAddress, detail: hint }]
-      : []),
+    ...(decided === undefined ? [] : choiceSteps(explanation, decided)),
+    ...causeSteps(explanation),
+    ...suggestionSteps(explanation),
     ...(truncated ? [{ title: texts.truncated, detail: texts.truncatedDetail }] : []),
     ...(ttl === undefined ? [] : [{ title: texts.cached(ttl), detail: texts.cachedDetail(ttl) }]),
   ]
@@ -46,12 +46,11 @@ function routingSteps({
   route,
   invalidMetadata = [],
   rcode,
-  hint,
 }: DnsExplainResponse): readonly ExplanationStep[] {
   const invalid = invalidMetadata.map((error) => ({ title: describeInvalidMetadata(error) }))
   if (route === undefined) return invalid
   const { title, detail } = describeRoute(route)
-  return [...invalid, { title, detail: rcode === 'SERVFAIL' ? hint : detail }]
+  return [...invalid, { title, detail: rcode === 'SERVFAIL' ? undefined : detail }]
 }
 
 function choiceSteps(
@@ -115,65 +114,52 @@ function aliasSteps({
  * read, such as a name from a zone file or a forwarded name.
  */
 function placeSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
-  const { forwarded, meant, hidden } = explanation
+  const { forwarded, hidden, place, sourceDetails } = explanation
   const texts = dnsTexts()
   if (hidden !== undefined) return [{ title: texts.hidden, detail: texts.hiddenDetail(hidden) }]
-  if (forwarded === undefined) return [placeStep(explanation)]
-  const steps = forwardedSteps(explanation, forwarded)
-  return meant === undefined ? steps : [...steps, placeStep(explanation)]
+  if (forwarded !== undefined) return forwardedSteps(forwarded)
+  if (place.kind !== 'records' && place.kind !== 'wildcard' && place.kind !== 'redirected')
+    return []
+  const zone = place.zone && withoutDot(place.zone)
+  const detail = sourceDetails?.hidesRecord === true ? texts.hidesRecord : undefined
+  return [{ title: texts.nameKinds[place.kind](zone), detail }]
 }
 
 /** Returns the steps for a forwarded name: the route, and whether an upstream responded. */
-function forwardedSteps(
-  { rcode, hint }: DnsExplainResponse,
-  {
-    suffix = '.',
-    servers,
-    by,
-    ageSeconds,
-    isStale,
-    tookMs,
-  }: NonNullable<DnsExplainResponse['forwarded']>,
-): readonly ExplanationStep[] {
+function forwardedSteps({
+  suffix = '.',
+  servers,
+  by,
+  ageSeconds,
+  isStale,
+  tookMs,
+}: NonNullable<DnsExplainResponse['forwarded']>): readonly ExplanationStep[] {
   const texts = dnsTexts()
-  if (servers.length === 0) return [{ title: texts.noZone, detail: hint ?? texts.reserved }]
+  if (servers.length === 0) return []
   const route = { title: texts.isForwarded(servers), detail: texts.route(withoutDot(suffix)) }
-  if (by === undefined) return [route, { title: texts.failed, detail: hint }]
-  const outcome = rcode === 'NXDOMAIN' ? texts.nxdomain(by) : texts.responded(by)
-  if (ageSeconds === undefined) return [route, { title: outcome, detail: texts.took(tookMs) }]
-  return [route, { title: outcome, detail: isStale ? texts.stale : texts.fromCache(ageSeconds) }]
+  if (by === undefined) return [route]
+  const title = texts.responded(by)
+  if (ageSeconds === undefined) return [route, { title, detail: texts.took(tookMs) }]
+  return [route, { title, detail: isStale ? texts.stale : texts.fromCache(ageSeconds) }]
 }
 
-function placeStep(explanation: DnsExplainResponse): ExplanationStep {
-  const { name, rcode, place, hint, meant, meantNamespace } = explanation
+/** Shows the server's reasons, which are those of `cairn why`. */
+function causeSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
+  const { causes = [], answer, type } = explanation
   const texts = dnsTexts()
-  const { kind, zone = '' } = place
-  if (meant !== undefined) {
-    const bareName = withoutDot(meant)
-    const link = <a href={linkTo(['dns'], { name: bareName })}>{bareName}</a>
-    const detail =
-      meantNamespace === undefined
-        ? texts.didYouMean(link)
-        : texts.didYouMeanIn(link, meantNamespace)
-    return { title: texts.noService, detail }
-  }
-  if (rcode === 'SERVFAIL') return { title: texts.failed, detail: hint }
-  if (kind === 'elsewhere') {
-    return { title: texts.noZone, detail: texts.servicesEnd(me.value?.zone ?? '') }
-  }
-  if (kind !== 'none') return { title: texts.nameKinds[kind](withoutDot(zone)) }
-  const isServiceZone = (explanation.aliasTarget ?? name).endsWith(`.${me.value?.zone}.`)
-  return {
-    title: isServiceZone ? texts.noService : texts.nameKinds.none(withoutDot(zone)),
-    detail: hint,
-  }
+  const isAnswered = answer.some((record) => record.type === type)
+  return causes.map((cause, i) => ({
+    title: i === 0 && !isAnswered ? texts.whyNot : texts.note,
+    detail: (
+      <>
+        {causeTexts().describe(cause)}
+        {cause.code === 'other_types' && <TypeLinks explanation={explanation} />}
+      </>
+    ),
+  }))
 }
 
-/** Returns the step for a name that exists but has no record of the queried type. */
-function typeSteps({ name, type, answer, place }: DnsExplainResponse): readonly ExplanationStep[] {
-  const isFound = type === 'CNAME' || answer.some((record) => record.type !== 'CNAME')
-  if (isFound || place.types.length === 0) return []
-  const texts = dnsTexts()
+function TypeLinks({ explanation: { name, place } }: { explanation: DnsExplainResponse }) {
   const client = currentRoute.value.query.get('client') ?? undefined
   const links = place.types.map((type) => (
     <>
@@ -181,7 +167,20 @@ function typeSteps({ name, type, answer, place }: DnsExplainResponse): readonly 
       <a href={linkTo(['dns'], { name: withoutDot(name), type, client })}>{type}</a>
     </>
   ))
-  return [{ title: texts.otherType, detail: texts.hasTypes(links) }]
+  return dnsTexts().queryTypes(links)
+}
+
+function suggestionSteps({
+  meant,
+  meantNamespace,
+}: DnsExplainResponse): readonly ExplanationStep[] {
+  if (meant === undefined) return []
+  const texts = dnsTexts()
+  const bareName = withoutDot(meant)
+  const link = <a href={linkTo(['dns'], { name: bareName })}>{bareName}</a>
+  const detail =
+    meantNamespace === undefined ? texts.didYouMean(link) : texts.didYouMeanIn(link, meantNamespace)
+  return [{ title: texts.similar, detail }]
 }
 
 export function withoutDot(name: string): string {

@@ -3,14 +3,10 @@ import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { defineTexts, number, percent, plural } from '../../i18n.ts'
 
 type Locality = NonNullable<DnsExplainResponse['decided']>['area']
-/**
- * UI strings for each result of looking up a name in a zone, such as a wildcard match, a delegation
- * or no such name.
- */
+/** Says where the records of an answer are. A stored record need not be in a zone. */
 type NameKindTexts = Readonly<
-  Record<Exclude<DnsExplainResponse['place']['kind'], 'elsewhere'>, ZoneText>
+  Record<'records' | 'wildcard' | 'redirected', (zone: string | undefined) => string>
 >
-type ZoneText = (zone: string) => string
 type LocalityTexts = Readonly<Partial<Record<Locality, (cluster: string) => string>>>
 
 const LOCALITY_EN: LocalityTexts = {
@@ -27,24 +23,16 @@ const LOCALITY_ZH: LocalityTexts = {
 }
 
 const NAME_KINDS_EN: NameKindTexts = {
-  service: () => 'The name matches a service',
-  records: (zone) => `The name is in the local zone ${zone}`,
-  wildcard: (zone) => `The name matches a wildcard in zone ${zone}`,
+  records: (zone) =>
+    zone ? `The name is in the local zone ${zone}` : 'The name has a record outside all zones',
+  wildcard: (zone) =>
+    `The name matches a wildcard ${zone ? `in zone ${zone}` : 'outside all zones'}`,
   redirected: (zone) => `A DNAME record in zone ${zone} redirects the name`,
-  parent: (zone) => `Zone ${zone} has records only for subdomains of the name`,
-  none: (zone) => `The name does not exist in the local zone ${zone}`,
-  delegated: (zone) => `Zone ${zone} delegates the name to other servers`,
-  not_ready: (zone) => `Zone ${zone} is not ready yet`,
 }
 const NAME_KINDS_ZH: NameKindTexts = {
-  service: () => '该域名对应一个服务',
-  records: (zone) => `该域名属于本地区域 ${zone}`,
-  wildcard: (zone) => `由区域 ${zone} 的通配符记录应答`,
+  records: (zone) => (zone ? `该域名属于本地区域 ${zone}` : '该域名有一条不属于任何区域的记录'),
+  wildcard: (zone) => `由${zone ? `区域 ${zone} ` : '不属于任何区域'}的通配符记录应答`,
   redirected: (zone) => `区域 ${zone} 的 DNAME 记录重定向了该域名`,
-  parent: (zone) => `区域 ${zone} 中只有该域名的子域名记录`,
-  none: (zone) => `本地区域 ${zone} 中不存在该域名`,
-  delegated: (zone) => `区域 ${zone} 将该域名委派给其他服务器`,
-  not_ready: (zone) => `区域 ${zone} 尚未就绪`,
 }
 
 export const dnsTexts = defineTexts(
@@ -63,7 +51,6 @@ export const dnsTexts = defineTexts(
     submit: 'Query',
     forExample: 'For example:',
     answer: 'Answer',
-    noTargetAddress: 'No address is shown for the CNAME target',
     from: (rcode: string, server: string) => `${rcode}, from ${server}`,
     noRecords: (name: string, type: string) => `${name} has no ${type} records`,
     isService: 'The name matches a service',
@@ -107,24 +94,23 @@ export const dnsTexts = defineTexts(
     hidden: 'You do not have permission to view this service',
     hiddenDetail: (records: number): string =>
       `clients receive ${plural(records, 'record', 'records')}`,
-    noService: 'No service matches this name',
     nameKinds: NAME_KINDS_EN,
+    hidesRecord: 'that zone hides the stored record of this name',
+    whyNot: 'Why there is no answer',
+    note: 'Note',
+    similar: 'A service has a similar name',
+    queryTypes: (types: ComponentChildren) => <>. Query:{types}</>,
+    noAnswer: (rcode: string) => `The query failed with ${rcode}`,
+    noSuchName: (name: string) => `${name} does not exist`,
     isAddress: (ip: string) => `${ip} is an IP address, so this is a reverse lookup`,
     servicesWith: (ip: string) => `Services with ${ip}`,
     alias: (name: string, target: string) => `${name} is an alias of ${target}`,
-    otherType: 'The name has no record of this type',
-    hasTypes: (types: ComponentChildren) => <>available types:{types}</>,
-    failed: 'The query failed',
-    noZone: 'The name is not in any local zone',
-    servicesEnd: (zone: string) => `service names end in ${zone}`,
-    reserved: 'special-use names are not forwarded',
     isForwarded: (servers: readonly string[]) => `The query is forwarded to ${servers.join(', ')}`,
     route: (suffix: string) =>
       suffix === '.'
         ? 'default upstream servers for names outside the local zones'
         : `forwarding rule for ${suffix}`,
     responded: (server: string) => `${server} responded`,
-    nxdomain: (server: string) => `${server} returned NXDOMAIN (no such name)`,
     took: (ms: number) => `in ${number(ms, 1)} ms`,
     fromCache: (seconds: number) => `${number(seconds)} s ago (cached)`,
     stale: 'stale answer from the cache, because no upstream server responds',
@@ -160,7 +146,6 @@ export const dnsTexts = defineTexts(
     submit: '查询',
     forExample: '例如：',
     answer: '解析结果',
-    noTargetAddress: '未显示 CNAME 目标的地址',
     from: (rcode, server) => `${rcode}，来自 ${server}`,
     noRecords: (name, type) => `${name} 没有 ${type} 记录`,
     isService: '该域名对应一个服务',
@@ -195,22 +180,21 @@ export const dnsTexts = defineTexts(
       seconds === 0 ? '客户端会立即看到变更' : '在此期间客户端可能看不到变更',
     hidden: '你没有查看此服务的权限',
     hiddenDetail: (records) => `客户端得到 ${number(records)} 条记录`,
-    noService: '没有服务使用该域名',
     nameKinds: NAME_KINDS_ZH,
+    hidesRecord: '该区域遮蔽了此域名已存储的记录',
+    whyNot: '没有应答的原因',
+    note: '注意',
+    similar: '有名称相近的服务',
+    queryTypes: (types) => <>。查询：{types}</>,
+    noAnswer: (rcode) => `查询失败：${rcode}`,
+    noSuchName: (name) => `${name} 不存在`,
     isAddress: (ip) => `${ip} 是 IP 地址，已执行反向解析`,
     servicesWith: (ip) => `使用 ${ip} 的服务`,
     alias: (name, target) => `${name} 是 ${target} 的别名`,
-    otherType: '该域名没有此类型的记录',
-    hasTypes: (types) => <>可用类型：{types}</>,
-    failed: '查询失败',
-    noZone: '该域名不属于任何本地区域',
-    servicesEnd: (zone) => `服务域名以 ${zone} 结尾`,
-    reserved: '特殊用途域名不会被转发',
     isForwarded: (servers) => `转发到 ${servers.join('、')}`,
     route: (suffix) =>
       suffix === '.' ? '本地区域之外的域名默认转发' : `匹配 ${suffix} 的转发规则`,
     responded: (server) => `${server} 已应答`,
-    nxdomain: (server) => `${server} 返回 NXDOMAIN（域名不存在）`,
     took: (ms) => `耗时 ${number(ms, 1)} 毫秒`,
     fromCache: (seconds) => `${number(seconds)} 秒前，来自缓存`,
     stale: '上游服务器无响应，使用已过期的缓存',

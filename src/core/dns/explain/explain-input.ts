@@ -24,10 +24,10 @@ export function explainUserInput(
   }
   const [first = explain(query)] = misses
   const best = misses.find(({ suggestion }) => suggestion !== undefined) ?? first
-  const { hint, suggestion, otherNamespace } = best
+  const { cause, hint, suggestion, otherNamespace } = best
   // A service can be named after a real domain, whose upstream answer must still be shown.
   const mayBeDomain = canForward && suggestion?.startsWith(first.name.toLowerCase()) === true
-  return mayBeDomain ? { ...first, hint, suggestion, otherNamespace } : best
+  return mayBeDomain ? { ...first, cause, hint, suggestion, otherNamespace } : best
 }
 
 function nameExists({ location }: Explanation, canForward: boolean): boolean {

@@ -1,3 +1,4 @@
+import { because, reasonOfError, type Cause, type Reason } from './causes.ts'
 import { INSTANCE_REASONS, type InstanceReason, type NoCnameCause } from '../../routing/reasons.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
@@ -14,7 +15,6 @@ import { TYPE, RCODE } from '../protocol.ts'
 import { TABLE_HEADER, ROW_FAMILY, SECTION, SECTION_FLAG, SERVICE } from '../table/layout.ts'
 import type { TableMemory } from '../table/memory.ts'
 import { parseQueryType } from './query-type.ts'
-import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import { buildQueryPacket } from './build-query.ts'
 import { formatKey, locateName, type NameLocation } from './name-location.ts'
 import type { ForwardingDetails } from './forwarded.ts'
@@ -102,12 +102,14 @@ export interface Explanation {
   /** The SOA serial of the table at the time of the response. */
   readonly serial: number
   readonly answers: readonly FormattedRecord[]
-  /** Human-readable reason why there is no answer, or a suggested name. */
+  /** Why there is no answer. Absent if the reasons of the instances say it. */
+  readonly cause?: Cause | undefined
+  /** The text of `cause`, with a suggested name if there is one. */
   readonly hint?: string | undefined
   /** Set if the client is refused because it is not nearby. It tells whether the name exists. */
   readonly withheld?: Withheld | undefined
-  /** Says that the client would not get the answer that is shown, and why. */
-  readonly note?: string | undefined
+  /** Why the answer that is shown is outdated, or is not the one that the caller gets. */
+  readonly notes?: readonly Reason[] | undefined
   /** The stored record, stored zone or zone file that has the queried name. */
   readonly source?: (AnswerSource & { readonly text: string }) | undefined
   /** A similar name that belongs to an existing service. */
@@ -195,7 +197,7 @@ export class Explainer {
       name: formatName(name),
       type,
       rcode: rcodeName(responder.rcode),
-      hint: noAnswerHint({
+      ...findReason({
         location,
         rcode: responder.rcode,
         ede: responder.ede,
@@ -230,12 +232,12 @@ export class Explainer {
     const { block, section, scope, local } = choice
     const counts = section === 0 ? block + SERVICE.SECTIONS : section
     const records = section === 0 ? 0 : view.getInt32(section + countField(type), true)
-    const because = type === TYPE.SRV || records === 0 ? undefined : COUNT_CAUSES[count.cause]
+    const countCause = type === TYPE.SRV || records === 0 ? undefined : COUNT_CAUSES[count.cause]
     const hasLocal = scope !== LOCALITY_SCOPE.ANY && local >= 0
     return {
       ttl: view.getInt32(block + SERVICE.TTL, true),
       candidates: records + countCnames(view, choice, type, selectors),
-      because: services.cnameTarget === 0 ? because : 'cname',
+      because: services.cnameTarget === 0 ? countCause : 'cname',
       area: AREAS[scope] ?? 'any',
       local: hasLocal ? readClusterLabel(this.#memory, block, local) : undefined,
       healthy: view.getInt32(counts + SECTION.HEALTHY, true),
@@ -321,17 +323,14 @@ function withPort(v4: number, port: number): number {
 }
 
 /**
- * Returns a human-readable reason why a response has no answer records. Returns undefined if there
- * are answers, if per-instance reasons already explain the result, or if the name does not exist.
+ * Returns why a response has no answer records. Returns undefined if there are answers, if
+ * per-instance reasons already explain the result, or if the name does not exist.
  */
-function noAnswerHint(input: HintInput): string | undefined {
+function findReason(input: HintInput): Reason | undefined {
   const { location, rcode, ede, hasAnswers, hasInstances } = input
-  if (rcode === RCODE.SERVFAIL) return SERVFAIL_HINTS.get(ede)
+  if (rcode === RCODE.SERVFAIL) return reasonOfError(ede)
   if (hasAnswers || hasInstances) return undefined
-  if (location.kind === 'parent') return 'the name has no records of its own, only subdomains'
-  if (location.kind === 'delegated')
-    return `zone ${location.zone} delegates this name to other servers`
-  return location.types.length === 0
-    ? undefined
-    : `the name has only these record types: ${location.types.join(', ')}`
+  if (location.kind === 'parent') return because('only_subdomains')
+  if (location.kind === 'delegated') return because('delegated', location.zone)
+  return location.types.length === 0 ? undefined : because('other_types', location.types.join(', '))
 }

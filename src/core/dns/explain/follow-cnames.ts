@@ -1,13 +1,13 @@
 import { HOPS_MAX } from '../answer/resolver.ts'
 import { TYPE } from '../protocol.ts'
-import { typeName } from '../rdata/type-names.ts'
+import { because, reasonOfAlias, type Reason } from './causes.ts'
 import type { Explanation } from './explainer.ts'
 import { copyRow } from './instance-rows.ts'
 
 /**
  * Completes an explanation that ends at a service's CNAME with the records of its target. The
- * result still describes that service and its instances. If the chain yields no address, `hint`
- * has the reason.
+ * result still describes that service and its instances. If the chain yields no address, `cause`
+ * says why.
  *
  * `explainTarget` explains one name, and returns undefined if the caller may not see the result.
  * Each service is explained separately, so that the caller's permissions apply to each.
@@ -24,13 +24,10 @@ export async function followCnames(
   const answers = [...first.answers]
   const result = { ...first, instances, answers, cnameTarget: undefined }
   for (let name = first.cnameTarget; name !== undefined;) {
-    const owners = answers.map((record) => record.name.toLowerCase())
-    if (owners.includes(name)) return { ...result, hint: `the CNAME chain loops at ${name}` }
-    if (answers.length > HOPS_MAX) return { ...result, hint: TOO_LONG_HINT }
+    const defect = findChainDefect(answers)
+    if (defect !== undefined) return { ...result, ...defect }
     const target: Explanation | undefined = await explainTarget(name)
-    if (target === undefined) {
-      return { ...result, hint: `you do not have permission to read the service behind ${name}` }
-    }
+    if (target === undefined) return { ...result, ...because('service_unreadable', name) }
     answers.push(...target.answers)
     if (target.cnameTarget === undefined) return { ...result, ...outcomeOf(target) }
     name = target.cnameTarget
@@ -38,32 +35,38 @@ export async function followCnames(
   return result
 }
 
-const TOO_LONG_HINT = `the CNAME chain is longer than ${HOPS_MAX} names`
-
-function outcomeOf(target: Explanation): Pick<Explanation, 'rcode' | 'hint' | 'forwarded'> {
-  const { rcode, forwarded, hint, answers, type, location } = target
-  const last = answers.at(-1)
-  if (last !== undefined && last.type !== TYPE.CNAME) return { rcode, forwarded, hint: undefined }
-  const subject = `the CNAME target ${last?.data ?? target.name}`
-  const isRejected = rcode === 'REFUSED' || rcode === 'SERVFAIL'
-  const hasNoRoute = isRejected && forwarded?.suffix === undefined
-  // A DNS worker ends such a chain without an error.
-  if (
-    location.kind === 'elsewhere' &&
-    (forwarded === undefined || hasNoRoute || rcode === 'REFUSED')
-  ) {
-    const reason = hint ?? NOT_FORWARDED_HINT
-    return { rcode: 'NOERROR', forwarded, hint: `${subject} is not resolved: ${reason}` }
-  }
-  if (rcode === 'NXDOMAIN') {
-    // Only a built-in rule answers a name without a forwarding route.
-    const isBuiltIn = forwarded !== undefined && forwarded.suffix === undefined
-    const cause = isBuiltIn && hint !== undefined ? `: ${hint}` : ''
-    return { rcode, forwarded, hint: `${subject} does not exist${cause}` }
-  }
-  const problem = rcode === 'NOERROR' ? `has no ${typeName(type)} record` : `returns ${rcode}`
-  return { rcode, forwarded, hint: `${subject} ${problem}${hint === undefined ? '' : `: ${hint}`}` }
+/** Returns why a chain that ends with a CNAME cannot be followed any further. */
+export function findChainDefect(answers: Explanation['answers']): Reason | undefined {
+  const target = answers.at(-1)?.data.toLowerCase() ?? ''
+  if (answers.some(({ name }) => name.toLowerCase() === target))
+    return because('alias_loop', target)
+  return answers.length > HOPS_MAX ? because('chain_too_long', String(HOPS_MAX)) : undefined
 }
 
-const NOT_FORWARDED_HINT =
-  'Cairn returns only the CNAME, so clients need a recursive resolver or dns.forward'
+/** Returns why an alias has no answer, given the explanation of a query for its target. */
+export function explainTargetOf(target: Explanation): Reason | undefined {
+  const last = target.answers.at(-1)
+  if (last !== undefined && last.type !== TYPE.CNAME) return undefined
+  const { cause, hint } = target
+  const reason = cause === undefined ? findPlainReason(target) : { cause, hint: hint ?? cause.text }
+  return reasonOfAlias(last?.data ?? target.name, reason)
+}
+
+/** Returns the reason for an empty answer that nothing more specific explains. */
+export function findPlainReason({ location, service }: Explanation): Reason {
+  if (service !== undefined) return because('no_instance')
+  return location.kind === 'elsewhere'
+    ? because('no_forwarders')
+    : because('no_record', location.zone)
+}
+
+function outcomeOf(
+  target: Explanation,
+): Pick<Explanation, 'rcode' | 'forwarded'> & Partial<Reason> {
+  const { rcode, forwarded, location } = target
+  const hasNoRoute = rcode === 'SERVFAIL' && forwarded?.suffix === undefined
+  // A DNS worker ends such a chain without an error.
+  const isUnresolved =
+    location.kind === 'elsewhere' && (forwarded === undefined || hasNoRoute || rcode === 'REFUSED')
+  return { rcode: isUnresolved ? 'NOERROR' : rcode, forwarded, ...explainTargetOf(target) }
+}

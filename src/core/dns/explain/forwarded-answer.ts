@@ -1,11 +1,10 @@
+import { because, reasonOfError, type Reason } from './causes.ts'
 import {
   findNonexistentDomain,
   isPrivateReverseName,
   isSingleLabel,
 } from '../forward/special-use-names.ts'
 import { formatName, parseName } from '../name.ts'
-import { EDE, TYPE } from '../protocol.ts'
-import { SERVFAIL_HINTS } from './servfail-hints.ts'
 import type { Explanation } from './explainer.ts'
 import type { ForwardingDetails } from './forwarded.ts'
 import { readAnswerRecords, readRcode } from './read-answer.ts'
@@ -21,64 +20,48 @@ export interface ForwardedAnswer extends ForwardingDetails {
   readonly isLooping: boolean
 }
 
-const LOOP_HINT = 'the upstream servers forward queries back to this server'
-const HINTS_BY_EDE = new Map([
-  ...SERVFAIL_HINTS,
-  [EDE.PROHIBITED, 'forwarding is not allowed for this client (dns.recursion_allow)'],
-])
-
 /**
  * Adds the upstream server's response to the explanation of a query whose final name was forwarded.
  */
 export function withForwardedAnswer(
   explanation: Explanation,
-  { message, ede, isLooping, ...forwarded }: ForwardedAnswer,
+  answer: ForwardedAnswer,
 ): Explanation {
+  const { message, ede: _ede, isLooping: _isLooping, ...forwarded } = answer
   const answers = readAnswerRecords(message)
+  const rcode = rcodeName(readRcode(message))
+  const merged = { ...explanation, rcode, answers, forwarded }
+  if (answers.length > 0)
+    return { ...merged, suggestion: undefined, cause: undefined, hint: undefined }
   // A name in a zone of `dns.forward_zones` is not a misspelled service name.
   const suggestion = (forwarded.suffix ?? '.') === '.' ? explanation.suggestion : undefined
-  const isFound = answers.length > 0
-  const last = answers.at(-1)
-  const target = last?.type === TYPE.CNAME ? last.data : undefined
-  const cause = isLooping
-    ? LOOP_HINT
-    : (describeUpstreamError(ede) ??
-      HINTS_BY_EDE.get(ede) ??
-      specialUseHint(explanation.name, forwarded))
-  return {
-    ...explanation,
-    rcode: rcodeName(readRcode(message)),
-    answers,
-    forwarded,
-    suggestion: isFound ? undefined : suggestion,
-    hint: isFound
-      ? target && specialUseHint(target, forwarded)
-      : joinHints(cause, { ...explanation, suggestion }),
-  }
+  return withReason({ ...merged, suggestion }, findReason(merged, answer))
 }
 
-/** Returns why a name has no answer, followed by the suggested service, if any. */
-export function joinHints(
-  cause: string | undefined,
-  { suggestion, hint }: Pick<Explanation, 'suggestion' | 'hint'>,
-): string | undefined {
-  return [cause, suggestion && hint].filter(Boolean).join('; ') || undefined
+/** Replaces the cause, and keeps the suggestion of a service, if there is one. */
+export function withReason(explanation: Explanation, reason: Reason): Explanation {
+  const suggested = explanation.suggestion === undefined ? undefined : explanation.hint
+  const hint = [reason.hint, suggested].filter(Boolean).join('; ')
+  return { ...explanation, cause: reason.cause, hint }
 }
 
-function specialUseHint(name: string, { suffix }: ForwardingDetails): string | undefined {
-  if (suffix !== undefined) return undefined
+function findReason({ name, rcode }: Explanation, answer: ForwardedAnswer): Reason {
+  const { ede, isLooping, suffix } = answer
+  if (isLooping) return because('upstream_loop')
+  const response = describeUpstreamError(ede)
+  if (response !== undefined) return because('upstream_error', response)
+  const reason = reasonOfError(ede) ?? (suffix === undefined ? findBuiltInRule(name) : undefined)
+  if (reason !== undefined) return reason
+  if (rcode === 'NXDOMAIN') return because('upstream_nxdomain')
+  return rcode === 'NOERROR' ? because('upstream_nodata') : because('upstream_error', rcode)
+}
+
+/** Returns the rule that has answered a name without a forwarding route. */
+function findBuiltInRule(name: string): Reason {
   const wire = parseName(name.toLowerCase())
   const domain = findNonexistentDomain(wire)
-  if (domain === undefined) return privateQuestionHint(wire)
-  const rule = 'are forwarded only if dns.forward_zones lists their domain'
-  return `names below ${formatName(domain)} ${rule}`
-}
-
-function privateQuestionHint(name: Uint8Array): string | undefined {
-  if (isPrivateReverseName(name))
-    return 'dns.forward_private_reverse keeps this lookup from the upstream servers'
-  const isPrivate = isSingleLabel(name) && formatName(name) !== 'localhost.'
-  return isPrivate
-    ? 'dns.forward_single_labels keeps this name from the upstream servers'
-    : undefined
+  if (domain !== undefined) return because('special_use', formatName(domain))
+  if (isPrivateReverseName(wire)) return because('private_reverse')
+  const isPrivate = isSingleLabel(wire) && formatName(wire) !== 'localhost.'
+  return isPrivate ? because('single_label') : because('built_in')
 }

@@ -1,3 +1,4 @@
+import { because, type Reason } from './causes.ts'
 import { closestName } from '../../../kernel/edit-distance.ts'
 import { DEFAULT_GROUP, splitGroupedName, PUBLIC_NAMESPACE } from '../../registry/ids.ts'
 import type { Namespace, ServiceRef, Snapshot } from '../../registry/state.ts'
@@ -20,8 +21,6 @@ const DISTANCE_MAX = 4
  */
 const ZONE_CHARS_PER_TYPO = 3
 
-const RESTRICTED_HINT = 'dns.namespace_networks restricts this namespace to other networks'
-
 export interface SuggestionDeps {
   readonly aliases: LabelAliases
   /** Returns the DNS name to suggest for a service, without the zone. */
@@ -32,11 +31,11 @@ export interface SuggestionDeps {
   readonly mayRead: (namespace: string) => boolean
   /** Returns true if the namespace is restricted to a view that excludes the client. */
   readonly isHidden: (namespace: string) => boolean
+  /** Returns true if a client that sees all views finds a service under the queried name. */
+  readonly existsInView: () => boolean
 }
 
-interface NameSuggestion {
-  /** Human-readable reason why there is no such service. */
-  readonly hint: string
+interface NameSuggestion extends Reason {
   /** The name that the user probably intended. */
   readonly suggestion?: string
   /** The display name of the suggestion's namespace, if the query named another namespace. */
@@ -66,25 +65,26 @@ export function suggestName(
   if (zone === undefined) return suggestZone(absolute, zones)
   const queried = readName(absolute.slice(0, -zone.length - 1), aliases)
   if (queried === undefined) return undefined
-  const hint = `no service ${queried.service} in ${queried.namespace} / ${queried.group}`
+  const service = `${queried.service} in ${queried.namespace} / ${queried.group}`
   const id = findId(namespaces, queried)
   const isReadable = mayRead(id ?? queried.namespace)
   if (isReadable && id !== undefined && isHidden(id))
-    return { hint: `${hint} for this client: ${RESTRICTED_HINT}` }
+    return because(deps.existsInView() ? 'hidden_by_view' : 'no_service_in_view', service)
   const visible = [...namespaces].filter(([key]) => mayRead(key) && !isHidden(key))
   const named = findNamespaces(visible, queried.namespace, deps)
   const ref = findMeantService(queried, named, visible, deps)
   if (ref === undefined) {
     const isMissing = isReadable && named.length === 0
-    return { hint: isMissing ? `${hint}: the namespace does not exist or has no services` : hint }
+    return because(isMissing ? 'no_namespace' : 'no_service', service)
   }
+  const { cause, hint } = because('no_service', service)
   const suggestion = `${deps.nameOf(ref)}.${zone}`
   const question = `did you mean ${suggestion}?`
-  if (ref.namespace === id) return { hint: `${hint}, ${question}`, suggestion }
+  if (ref.namespace === id) return { cause, hint: `${hint}, ${question}`, suggestion }
   const title = deps.titleOf(ref.namespace)
   if (id !== undefined || !named.some(([key]) => key === ref.namespace)) {
     const note = `That service is in another namespace, ${title}`
-    return { hint: `${hint}, ${question} ${note}`, suggestion, otherNamespace: title }
+    return { cause, hint: `${hint}, ${question} ${note}`, suggestion, otherNamespace: title }
   }
   const command = formatCommand('namespace set', [ref.namespace], { alias: queried.namespace })
   // A second alias would replace the first, and end the names that use it.
@@ -92,23 +92,8 @@ export function suggestName(
     .values()
     .some((label) => decodeLabel(label) === ref.namespace.toLowerCase())
   const advice = hasAlias || !isExtraLabel(queried.namespace) ? '' : ` To add the alias: ${command}`
-  const cause = `DNS knows the namespace ${title} only by its ID or an alias`
-  return { hint: `${cause}, ${question}${advice}`, suggestion }
-}
-
-/** Names the view that hides a CNAME's target, if the caller may read the target's namespace. */
-export function describeHiddenTarget(
-  target: string,
-  zones: readonly string[],
-  { namespaces }: Snapshot,
-  { aliases, mayRead, isHidden }: SuggestionDeps,
-): string | undefined {
-  const { absolute, zone } = findZone(target, zones)
-  if (zone === undefined) return undefined
-  const queried = readName(absolute.slice(0, -zone.length - 1), aliases)
-  const id = queried && findId(namespaces, queried)
-  if (id === undefined || !mayRead(id) || !isHidden(id)) return undefined
-  return `this client does not see the alias's target: ${RESTRICTED_HINT}`
+  const byTitle = because('namespace_by_title', title)
+  return { ...byTitle, hint: `${byTitle.hint}, ${question}${advice}`, suggestion }
 }
 
 /** Returns a name in lower case with a final dot, and the service zone that it lies in. */
@@ -208,7 +193,8 @@ function suggestZone(name: string, zones: readonly string[]): NameSuggestion | u
     const match = closestName(end, [zone], Math.floor(zone.length / ZONE_CHARS_PER_TYPO))
     if (labels.length <= count || match === undefined) continue
     const suggestion = [...labels.slice(0, -count), zone].join('.')
-    return { hint: `service names end in ${zone}, did you mean ${suggestion}?`, suggestion }
+    const hint = `service names end in ${zone}, did you mean ${suggestion}?`
+    return { ...because('no_forwarders'), hint, suggestion }
   }
   return undefined
 }

@@ -32,11 +32,11 @@ function isUpstreamError(code: number): boolean {
   return code >= PRIVATE_RANGE && code <= 0xffff
 }
 
-/** Returns undefined for an ordinary `EDE` code. */
+/** Returns text such as `SERVFAIL (DNSSEC bogus)`, or undefined for an ordinary `EDE` code. */
 export function describeUpstreamError(code: number): string | undefined {
   if (!isUpstreamError(code)) return undefined
   const [rcode, detail] = [(code >> 8) & 0x3f, code & 0xff]
   const [name = `code ${rcode}`] = Object.entries(RCODE).find(([, value]) => value === rcode) ?? []
   const reason = detail === NO_DETAIL ? '' : ` (${DETAILS[detail] ?? `extended error ${detail}`})`
-  return `an upstream server answered ${name}${reason}`
+  return name + reason
 }

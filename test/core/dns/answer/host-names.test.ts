@@ -170,9 +170,9 @@ describe('a service whose instances are host names', () => {
 
   test.each([
     ['a.corp.test', 'A', 'NOERROR', undefined],
-    ['ns.corp.test', 'AAAA', 'NOERROR', /ns\.corp\.test\. has no AAAA record/],
-    ['no.corp.test', 'A', 'NXDOMAIN', /no\.corp\.test\. does not exist/],
-    ['db.example', 'A', 'NOERROR', /db\.example\. is not resolved: .*dns\.forward/],
+    ['ns.corp.test', 'AAAA', 'NOERROR', /ns\.corp\.test\. has no answer: .* types: A$/],
+    ['no.corp.test', 'A', 'NXDOMAIN', /no\.corp\.test\. has no answer: .* does not exist/],
+    ['db.example', 'A', 'NOERROR', /db\.example\. has no answer: .*dns\.forward/],
     ['web.nacos', 'A', 'NOERROR', undefined],
   ] as const)('explains the answer for the target %s %s', async (host, type, rcode, hint) => {
     const dns = createFixture()
@@ -180,9 +180,9 @@ describe('a service whose instances are host names', () => {
     dns.put(ref('web'), [at('10.0.0.1'), at('10.0.0.2', { healthy: false })])
     for (const name of ['db.nacos', 'front.corp.test']) {
       const explanation = await explain(dns, name, type)
+      expect(explanation.hint).toEqual(hint && expect.stringMatching(hint))
       expect(explanation).toMatchObject({
         rcode,
-        hint: hint && expect.stringMatching(hint),
         service: { name: 'DEFAULT_GROUP@@db' },
         selection: { candidates: 1, because: 'cname' },
       })

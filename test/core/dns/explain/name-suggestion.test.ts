@@ -47,6 +47,7 @@ function hintFor(
     titleOf: (id: string) => (id === '5c1f' ? 'Staging' : id),
     mayRead: () => true,
     isHidden: () => false,
+    existsInView: () => true,
     ...overrides,
   }
   return suggestName(name, ['nacos.'], snapshot, all)?.hint

@@ -291,7 +291,7 @@ describe('timing:', () => {
     const second = queryOf(flight.receive(0, answerTo(first.packet, { flags }), 5))
     expect(second.upstream).not.toBe(first.upstream)
     const end = flight.receive(second.exchange, answerTo(second.packet, { flags }), 9)
-    expect(resultOf(end)).toMatch(/^failure .* answered (SERVFAIL|REFUSED)$/)
+    expect(resultOf(end)).toMatch(/^failure (SERVFAIL|REFUSED)$/)
   })
 
   test('a closed port fails immediately with a different EDE', () => {

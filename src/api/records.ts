@@ -70,9 +70,14 @@ export interface SharedAddressJson {
   readonly names: readonly string[]
 }
 
+export interface LeftAddressJson extends SharedAddressJson {
+  /** The name's new address of the same family, if it has gained exactly one. */
+  readonly replacedBy?: string | undefined
+}
+
 export interface RecordEditResponse extends RecordChangeResponse {
   /** The addresses that the name has lost and other names keep, with up to 100 of those names. */
-  readonly leftBehind: readonly SharedAddressJson[]
+  readonly leftBehind: readonly LeftAddressJson[]
   /** The same for the name's new addresses. */
   readonly sharedWith: readonly SharedAddressJson[]
   /** True if the change has created the name. */

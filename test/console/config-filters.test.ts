@@ -17,7 +17,6 @@ const ROW: ConfigRow = {
   at: '',
   by: null,
   message: '',
-  revision: '',
   clients: 0,
   hasTrial: false,
   tags: [],

@@ -14,7 +14,6 @@ function row(name: string, md5: string, isEncrypted = false): ConfigRow {
     group: 'G',
     name,
     md5,
-    revision: md5,
     clients: 0,
     hasTrial: false,
     tags: [],
@@ -40,7 +39,7 @@ test('differing encrypted configs are marked as not comparable', () => {
 })
 
 test('only an archive with cipher- configs needs a warning', () => {
-  const plain = { group: 'G', name: 'db', md5: '', type: 'text' }
+  const plain = { group: 'G', name: 'db', md5: '' }
   const offers = [plain, { ...plain, name: 'cipher-aes-db' }]
   expect(hasCipherConfigs({ isArchive: true, offers })).toBe(true)
   expect(hasCipherConfigs({ isArchive: true, offers: [plain] })).toBe(false)

@@ -1,5 +1,6 @@
 import type { ErrorReason } from '../../kernel/error-reasons.ts'
 import { language } from '../i18n.ts'
+import { inConsoleTerms } from './console-terms.ts'
 import { inChinese, type ServerError } from './server-error-texts.ts'
 
 /** The reasons whose messages speak of Nacos' parameters or of flags, in the terms of a form. */
@@ -14,6 +15,7 @@ const IN_ENGLISH: Readonly<Record<string, string>> = {
 
 /** Returns the message of a failed request in the console's language. */
 export function describeServerError(error: ServerError): string {
-  if (language.value === 'zh') return inChinese(error)
-  return IN_ENGLISH[error.reason ?? ''] ?? error.message
+  const text =
+    language.value === 'zh' ? inChinese(error) : (IN_ENGLISH[error.reason ?? ''] ?? error.message)
+  return inConsoleTerms(text)
 }

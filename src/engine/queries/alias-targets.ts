@@ -3,10 +3,12 @@ import { TYPE } from '../../core/dns/protocol.ts'
 import { findAliasTarget, type RecordSet } from '../../core/dns/stored/storage-format.ts'
 import { listNames } from '../../core/problems/list-names.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
+import { DEFAULT_GROUP, type NamespaceId } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { AliasEnd, NameView } from '../../core/risks/name-view.ts'
 import { aliasTargetOf } from '../../core/risks/target-index.ts'
 import type { TargetState, TargetStatus } from '../../core/risks/target-status.ts'
+import { invalid } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { EnginePorts } from '../ports.ts'
@@ -60,6 +62,23 @@ export class AliasTargets {
     const all = this.#deps.localNames.listAliases(ref, extraName).take(NAMES_MAX).toArray()
     const names = all.filter((name) => grant.mayAccessRecords('read', name, false))
     return names.length === 0 ? undefined : names.map((name) => name.slice(0, -1)).toSorted()
+  }
+
+  /**
+   * Returns the DNS name of the service that a person means by its name alone: the one in the
+   * default group, or else the only one in any group. Considers only what the user may read.
+   */
+  findServiceName(grant: Reader, namespace: NamespaceId, name: string): string | undefined {
+    const { localNames } = this.#deps
+    const refs = localNames
+      .listNamesakes(namespace, name)
+      .filter((ref) => grant.may({ verb: 'read', subject: 'naming', ...ref }))
+    const inDefaultGroup = refs.filter(({ group }) => group === DEFAULT_GROUP)
+    const names = (inDefaultGroup.length > 0 ? inDefaultGroup : refs).map((ref) =>
+      localNames.nameOf(ref),
+    )
+    if (names.length <= 1) return names[0]
+    throw invalid(`several groups have a service ${name}: use one of ${listNames(names)}`)
   }
 
   /** Returns a function that gives the status of a set's target, for one list of records. */

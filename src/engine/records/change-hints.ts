@@ -15,7 +15,7 @@ interface SharedAddress {
 }
 
 export interface ChangeHints {
-  readonly leftBehind: readonly SharedAddress[]
+  readonly leftBehind: readonly (SharedAddress & { readonly replacedBy?: string | undefined })[]
   readonly sharedWith: readonly SharedAddress[]
   readonly brokenAliases: readonly string[]
   readonly isNewName: boolean
@@ -55,10 +55,15 @@ export function watchChange(
         ? tree.nodes.get(name)?.entry?.sets
         : []
     const hosts = sets?.filter(({ type }) => isAddressType(type)) ?? []
+    const gained = new Set(addressesOf(name)).difference(before)
+    const lost = before.difference(reached)
     return {
       lacks: (['reverse', 'short'] as const).filter((part) => hosts.some((set) => !set[part])),
-      leftBehind: listShared(before.difference(reached)),
-      sharedWith: listShared(new Set(addressesOf(name)).difference(before)),
+      leftBehind: listShared(lost).map((shared) => ({
+        ...shared,
+        replacedBy: findReplacement(shared.address, gained),
+      })),
+      sharedWith: listShared(gained),
       brokenAliases: existing
         .filter((at) => !exists(at))
         .flatMap((at) => listOthers(aliases.aliasesOf(at))),
@@ -66,4 +71,10 @@ export function watchChange(
       isNewDomain: isNewName && isUnusedDomain,
     }
   }
+}
+
+/** If a name has gained several addresses of the lost one's family, none is its replacement. */
+function findReplacement(lost: string, gained: ReadonlySet<string>): string | undefined {
+  const sameFamily = [...gained].filter((address) => address.includes(':') === lost.includes(':'))
+  return sameFamily.length === 1 ? sameFamily[0] : undefined
 }

@@ -4,6 +4,7 @@ import { parseName } from '../../core/dns/name.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { isWildcard, shortNameOf } from '../../core/dns/stored/names.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
+import type { NamespaceId, ServiceName } from '../../core/registry/ids.ts'
 import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { NameView } from '../../core/risks/name-view.ts'
 import { hostTargetOf, listLabels, ServiceView } from '../../core/risks/service-view.ts'
@@ -61,6 +62,14 @@ export class LocalNames {
   nameOf(ref: ServiceRef, extraName?: string): string {
     const named = extraName === undefined ? ref : extraNameRef(ref, extraName)
     return `${this.#deps.namespaces.aliases.nameOf(named)}.${this.#zone}`
+  }
+
+  /** Returns the services of a namespace that have this name, in any group. */
+  listNamesakes(namespace: NamespaceId, name: string): readonly ServiceRef[] {
+    const groups = this.#deps.registry.snapshot.namespaces.get(namespace)?.groups.values() ?? []
+    return Array.from(groups).flatMap(
+      ({ services }) => services.get(name as ServiceName)?.ref ?? [],
+    )
   }
 
   hashNameOf(ref: ServiceRef): string {

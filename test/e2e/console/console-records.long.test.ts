@@ -255,3 +255,62 @@ test.skipIf(!HAS_CHROMIUM)(
     )
   },
 )
+
+test.skipIf(!HAS_CHROMIUM)(
+  'dialogs name the right address, speak of their fields, and say what happened (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    using dns = new DnsClient(server.dns)
+    const api = new NacosApi(server.url)
+    await api.register('orders', '10.0.0.31', 443)
+    await api.call('POST', '/cairn/v1/zone?name=lan')
+    await api.call('POST', '/cairn/v1/record?name=pool.lan&values=10.0.6.11%0A10.0.6.12&ttl=300')
+    await api.call('POST', '/cairn/v1/record?name=web2.lan&values=10.0.6.12&reverse=true')
+    await api.call('POST', '/cairn/v1/record?name=hi.lan&type=TXT&values=%E4%BD%A0')
+    await browser.visit(`${server.url}/#/records`, async (page) => {
+      const form = page.locator('dialog[data-name]')
+      const click = (name: string) => page.getByRole('button', { name, exact: true }).last().click()
+      await page.getByRole('cell', { name: '"你"' }).waitFor()
+
+      await click('Actions for pool.lan A')
+      await click('Edit')
+      const values = form.locator('[name=values]')
+      expect((await values.boundingBox())?.height).toBeGreaterThan(50)
+      // An empty field keeps the TTL.
+      expect(await form.getByLabel('TTL').getAttribute('placeholder')).toBe('300')
+      await values.fill('10.0.6.11\n10.0.6.13')
+      await click('Save')
+      await page.getByRole('dialog', { name: 'other names of 10.0.6.12 to 10.0.6.13' }).waitFor()
+      await click('Save')
+      await expect.poll(() => dns.addresses('web2.lan')).toEqual(['10.0.6.13'])
+
+      await click('Add record')
+      await form.getByLabel('Name', { exact: true }).fill('shop.lan')
+      await values.fill('10.0.6.13')
+      await form.getByLabel('reverse lookups').check()
+      await click('Save')
+      await form.getByText('untick "Also answer reverse lookups"').waitFor()
+      await form.getByLabel('reverse lookups').uncheck()
+      await values.fill('orders')
+      await click('Save')
+      await page.getByRole('row', { name: 'shop.lan CNAME orders.nacos.' }).waitFor()
+      expect(await dns.addresses('shop.lan')).toEqual(['10.0.0.31'])
+
+      await click('Actions for pool.lan A')
+      await click('Delete')
+      await page.getByRole('dialog', { name: 'Delete pool.lan A?' }).waitFor()
+      await click('Delete')
+      await page.getByRole('dialog', { name: 'Also delete the other names' }).waitFor()
+      await click('Delete')
+      await page.getByText('Deleted web2.lan').waitFor()
+
+      await click('Delete the zone lan')
+      await page.getByText('It has 2 record sets.').waitFor()
+      await click('Keep the records')
+      await page.getByText('This deletes 0 record sets.').waitFor()
+      await click('Delete')
+      await page.getByRole('table', { name: 'Zones' }).waitFor({ state: 'detached' })
+      expect(await dns.addresses('shop.lan')).toEqual(['10.0.0.31'])
+    })
+  },
+)

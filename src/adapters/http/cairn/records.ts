@@ -1,5 +1,5 @@
 import type { ImportFileJson, RecordChangeResponse, RecordSetJson } from '../../../api/records.ts'
-import { TYPE } from '../../../core/dns/protocol.ts'
+import { PSEUDO_TYPE, TYPE } from '../../../core/dns/protocol.ts'
 import { typeName } from '../../../core/dns/rdata/type-names.ts'
 import { parseEdits, type RecordEdit } from '../../../core/dns/stored/edits.ts'
 import { parseRecordName, parseZoneName } from '../../../core/dns/stored/names.ts'
@@ -13,6 +13,7 @@ import {
   requiredParam,
   type RequestParams,
 } from '../../../core/nacos/params.ts'
+import { parseNamespaceId, type NamespaceId } from '../../../core/registry/ids.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
 import type { ReadRecords, WriteRecords, AdminAction } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
@@ -43,6 +44,7 @@ const NAMESAKES_MAX = 10
 /** The values of one set fit in a DNS message, and each byte may be escaped twice. */
 const SET_BYTES_MAX = 512 * 1_024
 
+const ALIAS_TYPES: ReadonlySet<number> = new Set([TYPE.CNAME, PSEUDO_TYPE.ALIAS])
 const ACTIONS = { POST: 'add', PUT: 'set', DELETE: 'delete' } as const
 
 export const readsRecords = (): ReadRecords => ({ action: 'read_records' })
@@ -172,11 +174,12 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
         hasShortName: parseOptional(params, 'short', () => booleanParam(params, 'short', false)),
         note: params.get('note') ?? undefined,
       }),
+      namespace: parseNamespaceId(isDelete ? '' : optionalParam(params, 'namespaceId')),
       precondition: parsePrecondition(params),
       ...parseWriteFlags(params),
     }),
     access: writesRecords,
-    async handle({ text, precondition, isDryRun, isWaiting, risks, ...typed }, grant) {
+    async handle({ text, namespace, precondition, isDryRun, isWaiting, risks, ...typed }, grant) {
       const { changes, store } = deps.records
       // A repeated deletion of one label must not go on to a host that does not answer to it.
       const given = parseRecordName(typed.name)
@@ -184,10 +187,11 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const name = isLiteral ? given : readName(store.tree, grant, typed.name)
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
-      const isAlias = !isDelete && (typed.type ?? TYPE.CNAME) === TYPE.CNAME
-      const complete = (value: string): string =>
-        isAlias && /^[a-z][a-z\d-]*$/.test(value) ? readName(store.tree, grant, value) : value
-      const edits = parseEdits({ ...typed, name, action, values: values.map(complete) })
+      const isAlias = !isDelete && ALIAS_TYPES.has(typed.type ?? TYPE.CNAME)
+      const completed = isAlias
+        ? values.map((it) => readTarget(deps, grant, it, namespace))
+        : values
+      const edits = parseEdits({ ...typed, name, action, values: completed })
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, name, edits))
       const labels = [typed.name, ...(isAlias ? values.slice(0, 1) : [])]
@@ -215,6 +219,20 @@ export function readName(
   const name = parseRecordName(text)
   const full = text.endsWith('.') ? name : tree.complete(name)
   return grant.mayAccessRecords('read', full, false) ? full : name
+}
+
+/** Completes an alias's target of one label: to a host that exists, or else to a service. */
+function readTarget(
+  { records, aliasTargets }: HttpDeps,
+  grant: Grant<WriteRecords>,
+  text: string,
+  namespace: NamespaceId,
+): string {
+  if (text.includes('.')) return text
+  const { tree } = records.store
+  const host = /^[a-z][a-z\d-]*$/.test(text) ? readName(tree, grant, text) : text
+  if (tree.nodes.get(host)?.entry !== undefined) return host
+  return aliasTargets.findServiceName(grant, namespace, text) ?? host
 }
 
 /** Returns a warning if a text is one label that could mean another host than `readName` takes. */

@@ -1,10 +1,5 @@
 /** Points out what a valid change has done, where the user may have meant something else. */
-import { isIP } from 'node:net'
-import type {
-  RecordChangeResponse,
-  RecordEditResponse,
-  SharedAddressJson,
-} from '../../../api/records.ts'
+import type { RecordChangeResponse, RecordEditResponse } from '../../../api/records.ts'
 import { parentOf } from '../../../core/dns/stored/names.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -13,18 +8,16 @@ import type { ClientCommandContext } from '../command-types.ts'
 
 const PARTS: Readonly<Record<string, string>> = { reverse: 'PTR record', short: 'short name' }
 
-/** `values` are those of `add` or `set`, as typed. */
 export function printHints(
   context: ClientCommandContext,
   hints: RecordChangeResponse | RecordEditResponse,
   verb: string,
-  values: readonly string[],
 ): void {
   if (!('leftBehind' in hints)) return
   const { changes } = hints
   const name = changes[0]?.name ?? ''
-  for (const { address, names } of formatShared(hints.leftBehind)) {
-    const to = values.find((value) => isIP(value) === isIP(address))
+  for (const { address, names: others, replacedBy: to } of hints.leftBehind) {
+    const names = formatNames(others)
     // The other names of the address may be those of the hosts behind the new alias.
     if (to === undefined && verb !== 'delete') {
       warn(context, `${address} is still the address of ${names}`)
@@ -44,8 +37,8 @@ export function printHints(
   const address = changes.find(({ type, to }) => (type === 'A' || type === 'AAAA') && to !== '')
   const isNew = hints.isNewName
   const notes = [
-    ...formatShared(hints.sharedWith).map(
-      (it) => `${it.address} is also the address of ${it.names}`,
+    ...hints.sharedWith.map(
+      (it) => `${it.address} is also the address of ${formatNames(it.names)}`,
     ),
     isNew && verb === 'set' && `${name} did not exist, so it was added`,
     hints.isNewDomain && `this is the first record in ${parentOf(name)}`,
@@ -58,11 +51,6 @@ export function printHints(
   for (const note of notes) if (note) context.writeStderr(`note: ${note}\n`)
 }
 
-function formatShared(
-  shared: readonly SharedAddressJson[],
-): readonly Record<'address' | 'names', string>[] {
-  return shared.map(({ address, names }) => ({
-    address,
-    names: listNames(names.map((name) => name.slice(0, -1))),
-  }))
+function formatNames(names: readonly string[]): string {
+  return listNames(names.map((name) => name.slice(0, -1)))
 }

@@ -181,11 +181,7 @@ function Row({
   const { group, name, type, bytes, number: version, by, at, message, clients } = row
   const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
   const remove = async (): Promise<void> => {
-    await confirmAndDeleteConfig(configId, {
-      revision: row.revision,
-      hasGray: hasGrayReleases(row),
-    })
-    refetch()
+    if (await confirmAndDeleteConfig(configId, hasGrayReleases(row))) refetch()
   }
   return (
     <tr>
@@ -204,9 +200,7 @@ function Row({
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
-        {hasGrayReleases(row) && (
-          <span class="tag warn after">{row.isGrayOnly ? texts.grayOnly : texts.gray}</span>
-        )}
+        {hasGrayReleases(row) && <span class="tag warn after">{texts.gray}</span>}
         <RowDetails row={row} />
       </td>
       <td class="narrow quiet">{type}</td>
@@ -224,9 +218,7 @@ function Row({
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>
-            {!row.isGrayOnly && (
-              <Button variant="small plain" text={texts.clone} onClick={() => onClone(row)} />
-            )}
+            <Button variant="small plain" text={texts.clone} onClick={() => onClone(row)} />
             <Button variant="small plain" text={texts.remove} onClick={remove} />
           </Menu>
         )}

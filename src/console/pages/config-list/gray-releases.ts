@@ -41,10 +41,7 @@ export async function saveGrayRelease(
   return text === null ? undefined : { ...release, ...text }
 }
 
-/**
- * Stops gray releases and returns them with their contents, for an undo. Throws if somebody has
- * replaced one of them.
- */
+/** Stops gray releases and returns them with their contents, for an undo. */
 export async function stopGrayReleases(
   configId: ConfigIdParams,
   releases: readonly GrayRelease[],
@@ -53,7 +50,7 @@ export async function stopGrayReleases(
   for (const release of releases) {
     const saved = await saveGrayRelease(configId, release)
     if (saved === undefined) continue
-    await sendGrayStop(configId, release.target, { number: release.number })
+    await sendGrayStop(configId, release.target)
     stopped.push(saved)
   }
   return stopped

@@ -1,13 +1,16 @@
 import type {
+  LeftAddressJson,
   NewZoneKeyResponse,
   RecordChangeResponse,
   RecordEditResponse,
   RecordImportResponse,
   RecordSetJson,
+  ZoneJson,
 } from '../../../api/records.ts'
 import { callRoute, ApiRequestError, type ApiParams } from '../../api/client.ts'
-import { confirmDialog } from '../../components/confirm-dialog.tsx'
+import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
+import { namespaceId } from '../../foundation/router.ts'
 import { describeServerError } from '../../foundation/server-errors.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
@@ -33,7 +36,7 @@ export async function fetchSet({ name, type }: RecordSetJson): Promise<RecordSet
 
 export async function addRecord(typed: ApiParams): Promise<void> {
   const texts = recordTexts()
-  const form = { ...typed, note: typed['note'] || undefined }
+  const form = { ...typed, namespaceId: namespaceId.value, note: typed['note'] || undefined }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('POST /record', { ...form, ...options }))
   // Somebody who picks a taken name would send a part of its traffic to another host.
@@ -70,16 +73,14 @@ export async function saveRecord(
   // An ALIAS may already have static addresses beside it.
   const absent = from.type === 'ALIAS' ? {} : { [String(form['type'])]: null }
   const expected = JSON.stringify({ ...absent, ...expectationOf(from) })
-  const params = { ...form, name: from.name, expected, wait: true }
+  const params = { ...form, name: from.name, namespaceId: namespaceId.value, expected, wait: true }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('PUT /record', { ...params, ...options }))
   const response = await confirmAndSend(await previewRisks(send(PREVIEW)), send)
   report(response, recordTexts().saved(displayName(from.name)))
-  // The other names of the address may be those of the hosts behind the new alias.
-  if (form['type'] === 'CNAME') return refetch()
-  const [to = ''] = String(form['values']).split('\n')
+  refetch()
   // The edit dialog closes meanwhile.
-  void offerMove(response, to.trim()).then(refetch)
+  void offerMove(response.leftBehind.filter(({ replacedBy }) => replacedBy)).then(refetch)
 }
 
 export async function deleteRecord(set: RecordSetJson): Promise<void> {
@@ -96,18 +97,15 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')
       report(response, aliases === '' ? texts.removed(labelOf(set)) : texts.brokenAliases(aliases))
-      return offerMove(response, undefined)
+      return offerMove(response.leftBehind)
     }),
   )
 }
 
-/** Offers the same change for the other names of a host. Without `to`, it is a deletion. */
-async function offerMove(
-  { leftBehind }: RecordEditResponse,
-  to: string | undefined,
-): Promise<void> {
+/** Offers to move a host's other names too, or to delete them if its address has no replacement. */
+async function offerMove(leftBehind: readonly LeftAddressJson[]): Promise<void> {
   const texts = recordTexts()
-  for (const { address, names } of leftBehind) {
+  for (const { address, names, replacedBy: to } of leftBehind) {
     const title =
       to === undefined ? texts.removeOthers(address) : texts.moveOthers(address, displayName(to))
     const text = names.map(displayName).join(', ')
@@ -117,12 +115,45 @@ async function offerMove(
       explained(callRoute(route, { address, to, wait: true, ...options }))
     const preview = await previewRisks(send(PREVIEW))
     const sent = confirmAndSend(preview, send, { title, text, confirmText })
-    if (!(await toastOnError(sent.then((response) => report(response, texts.saved(text)))))) return
+    const done = to === undefined ? texts.removed(text) : texts.saved(text)
+    if (!(await toastOnError(sent.then((response) => report(response, done))))) return
   }
 }
 
 export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
   return explained(callRoute('POST /records/import', form))
+}
+
+/** Deletes a zone, after asking whether its records go too. */
+export async function deleteZone({ zone }: ZoneJson): Promise<void> {
+  const texts = zoneKeyTexts()
+  const name = displayName(zone)
+  const send = (options: ApiParams): Promise<RecordChangeResponse> =>
+    explained(callRoute('DELETE /zone', { name: zone, wait: true, ...options }))
+  const title = texts.removeZoneTitle(name)
+  const preview = (keepRecords: boolean): Promise<RecordChangeResponse> =>
+    send({ keepRecords, ...PREVIEW })
+  const run = async (): Promise<void> => {
+    const { removed } = (await preview(false)).counts
+    const choices = [texts.keepRecords, texts.removeRecords]
+    const text = texts.hasRecords(removed)
+    const choice = removed === 0 ? texts.keepRecords : await choiceDialog({ title, text, choices })
+    if (choice === undefined) return
+    const keepRecords = choice === texts.keepRecords
+    const chosen = await preview(keepRecords)
+    const question = {
+      title,
+      text: texts.removeZoneEffect(chosen.counts.removed),
+      confirmText: recordTexts().remove,
+    }
+    const response = await confirmAndSend(
+      chosen,
+      (guard) => send({ keepRecords, ...guard }),
+      question,
+    )
+    report(response, recordTexts().removed(name))
+  }
+  await toastOnError(run())
 }
 
 export function addKey(form: ApiParams): Promise<NewZoneKeyResponse> {

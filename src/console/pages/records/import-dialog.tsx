@@ -2,7 +2,9 @@ import { legacyHookDecode } from '@exodus/bytes/encoding-browser.js'
 import { useState } from 'preact/hooks'
 import type { RecordChangeJson, RecordImportResponse } from '../../../api/records.ts'
 import { FormDialog, FormField, KEEP_OPEN } from '../../components/form-dialog.tsx'
+import { inConsoleTerms } from '../../foundation/console-terms.ts'
 import { displayName, importRecords, PREVIEW, report } from './actions.ts'
+import { readableText } from './readable-text.ts'
 import { recordTexts } from './texts.ts'
 import { sendGuarded } from '../../components/guard.ts'
 import { describeRisks } from '../../components/risks.ts'
@@ -71,9 +73,7 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
         value={input.domain}
         onInput={({ currentTarget }) => setInput({ ...input, domain: currentTarget.value })}
       />
-      {(input.force || (previewed?.result.keptEdits ?? 0) > 0) && (
-        <ForceField isOn={input.force} onChange={(force) => setInput({ ...input, force })} />
-      )}
+      <ForceField isOn={input.force} onChange={(force) => setInput({ ...input, force })} />
       <div role="status">
         {preview && <Preview {...preview} />}
         <WarningList warnings={describeRisks(preview)} />
@@ -111,7 +111,10 @@ function Preview(preview: RecordImportResponse) {
   const texts = recordTexts()
   const summary = texts.counts(counts.added, counts.changed, counts.removed)
   const zones = changes.filter(({ type, from }) => type === 'zone' && from === '')
-  const warnings = [...zones.map(({ name }) => texts.newZone(displayName(name))), ...notes]
+  const warnings = [
+    ...zones.map(({ name }) => texts.newZone(displayName(name))),
+    ...notes.map(inConsoleTerms),
+  ]
   const rows = changes.toSorted((a, b) => rankOf(a) - rankOf(b))
   return (
     <div class="record-preview">
@@ -125,8 +128,10 @@ function Preview(preview: RecordImportResponse) {
           {rows.slice(0, PREVIEWED_MAX).map(({ name, type, from, to }) => (
             <li key={`${name} ${type}`}>
               {`${displayName(name)} ${type === 'zone' ? texts.zone : type} `}
-              {to || texts.toDelete}
-              {from !== '' && <span class="quiet">{`, ${texts.before} ${from}`}</span>}
+              {readableText(to) || texts.toDelete}
+              {from !== '' && (
+                <span class="quiet">{`, ${texts.before} ${readableText(from)}`}</span>
+              )}
             </li>
           ))}
           {rows.length > PREVIEWED_MAX && <li>…</li>}

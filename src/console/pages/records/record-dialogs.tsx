@@ -5,6 +5,7 @@ import { FormDialog, FormField, type FormValues } from '../../components/form-di
 import { useEdit } from '../../components/use-edit.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { addRecord, fetchSet, labelOf, saveRecord } from './actions.ts'
+import { readableText } from './readable-text.ts'
 import { recordTexts } from './texts.ts'
 
 const TYPES = ['', 'A', 'AAAA', 'CNAME', 'ALIAS', 'MX', 'TXT', 'SRV', 'PTR', 'NS', 'CAA', 'HTTPS']
@@ -26,6 +27,8 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 /** The types for which the form has each checkbox. */
 const BOX_TYPES = { reverse: ['', 'A', 'AAAA'], short: ['', 'A', 'AAAA', 'CNAME', 'ALIAS'] }
 const SERVICES_MAX = 50
+/** What the server takes for an empty field of a new set. An existing set keeps its TTL. */
+const DEFAULT_TTL = '60'
 
 interface Props {
   readonly onClose: () => void
@@ -62,7 +65,7 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
 function fieldsOf({ type, values, ttl, reverse, short, note }: RecordSetJson): FormValues {
   return {
     type,
-    values: values.join('\n'),
+    values: (type === 'TXT' ? values.map(readableText) : values).join('\n'),
     ttl: `${ttl}`,
     reverse: reverse.length > 0 ? 'true' : '',
     short: short ? 'true' : '',
@@ -151,10 +154,10 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
         <p class="note warn">{texts.replacesAddresses}</p>
       )}
       <FormField
-        label={texts.ttl}
+        label={texts.ttlField}
         name="ttl"
         defaultValue={initial['ttl']}
-        placeholder={texts.ttlHint}
+        placeholder={isExisting && type === initial['type'] ? initial['ttl'] : DEFAULT_TTL}
       />
       <FormField label={texts.note} name="note" defaultValue={initial['note']} maxLength={200} />
       {(['reverse', 'short'] as const).map(

@@ -12,6 +12,7 @@ import { DataTable } from '../../components/table.tsx'
 import { currentRoute, linkTo } from '../../foundation/router.ts'
 import { deleteRecord, displayName, labelOf } from './actions.ts'
 import { ImportRecordsDialog } from './import-dialog.tsx'
+import { readableText } from './readable-text.ts'
 import { AddRecordDialog, EditRecordDialog } from './record-dialogs.tsx'
 import { Tags } from './tags.tsx'
 import { recordTexts } from './texts.ts'
@@ -63,7 +64,7 @@ export function RecordsPage() {
           }
         </QueryResult>
       </section>
-      <ZonePanels />
+      <ZonePanels refetchRecords={query.refetch} />
       {open === 'add' && <AddRecordDialog {...dialog} />}
       {open === 'import' && <ImportRecordsDialog {...dialog} />}
       {typeof open === 'object' && <EditRecordDialog set={open} {...dialog} />}
@@ -127,7 +128,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           <div>
             {values.slice(0, VALUES_SHOWN).map((value) => (
               <div key={value} class="mono">
-                {type === 'A' || type === 'TXT' ? value : breakAtDots(value)}
+                {formatValue(type, value)}
               </div>
             ))}
             {values.length > VALUES_SHOWN && <div>…</div>}
@@ -155,6 +156,11 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
       </td>
     </tr>
   )
+}
+
+function formatValue(type: string, value: string) {
+  if (type === 'TXT') return readableText(value)
+  return type === 'A' ? value : breakAtDots(value)
 }
 
 /** Lets a narrow column wrap a name between its labels. */

@@ -7,7 +7,7 @@ import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { number } from '../../i18n.ts'
-import { deleteKey, displayName } from './actions.ts'
+import { deleteKey, deleteZone, displayName } from './actions.ts'
 import { AddKeyDialog } from './key-dialog.tsx'
 import { Tags } from './tags.tsx'
 import { recordTexts } from './texts.ts'
@@ -17,9 +17,11 @@ import { zoneKeyTexts } from './zone-texts.ts'
 const POLL_MS = 15_000
 
 /** Lists the zones, and for an administrator, the keys of the stored ones. */
-export function ZonePanels() {
+export function ZonePanels({ refetchRecords }: { refetchRecords: () => void }) {
   const texts = zoneKeyTexts()
-  const { value } = useQuery('GET /zones', {}, POLL_MS)
+  const { value, refetch } = useQuery('GET /zones', {}, POLL_MS)
+  const remove = (zone: ZoneJson): Promise<void> =>
+    deleteZone(zone).then(refetch).then(refetchRecords)
   const zones = value?.zones ?? []
   const stored = zones.filter(({ source, state }) => source === 'stored' && state !== 'importing')
   if (zones.length === 0) return null
@@ -28,10 +30,15 @@ export function ZonePanels() {
       <Panel title={texts.zones}>
         <DataTable
           caption={texts.zones}
-          heads={[texts.zone, [texts.records, 'num'], [texts.serial, 'num narrow']]}
+          heads={[
+            texts.zone,
+            [texts.records, 'num'],
+            [texts.serial, 'num narrow'],
+            [recordTexts().actions, 'hidden'],
+          ]}
         >
           {zones.map((zone) => (
-            <ZoneRow key={`${zone.zone} ${zone.source}`} {...zone} />
+            <ZoneRow key={`${zone.zone} ${zone.source}`} {...zone} onDelete={() => remove(zone)} />
           ))}
         </DataTable>
       </Panel>
@@ -42,7 +49,8 @@ export function ZonePanels() {
   )
 }
 
-function ZoneRow({ zone, source, state, records, serial }: ZoneJson) {
+function ZoneRow(props: ZoneJson & { onDelete: () => Promise<void> }) {
+  const { zone, source, state, records, serial, onDelete } = props
   const tags = [
     source === 'file' && recordTexts().file,
     state !== 'served' && zoneKeyTexts().states[state],
@@ -54,6 +62,16 @@ function ZoneRow({ zone, source, state, records, serial }: ZoneJson) {
       </td>
       <td class="num">{number(records)}</td>
       <td class="num narrow">{serial}</td>
+      <td class="num">
+        {source === 'stored' && me.value?.isAdmin === true && (
+          <Button
+            variant="small plain"
+            text={recordTexts().remove}
+            label={zoneKeyTexts().removeZoneLabel(displayName(zone))}
+            onClick={onDelete}
+          />
+        )}
+      </td>
     </tr>
   )
 }

@@ -1,4 +1,4 @@
-import { defineTexts } from '../../i18n.ts'
+import { defineTexts, number, plural } from '../../i18n.ts'
 
 export const zoneKeyTexts = defineTexts(
   {
@@ -7,6 +7,16 @@ export const zoneKeyTexts = defineTexts(
     records: 'Records',
     serial: 'Serial',
     states: { hidden: 'hidden by a zone file', importing: 'importing', broken: 'has errors' },
+    removeZoneLabel: (zone: string) => `Delete the zone ${zone}`,
+    removeZoneTitle: (zone: string) => `Delete the zone ${zone}?`,
+    hasRecords: (count: number) =>
+      `It has ${plural(count, 'record set', 'record sets')}. Cairn can keep answering them ` +
+      'without the zone, except delegations and others that need one.',
+    keepRecords: 'Keep the records',
+    removeRecords: 'Delete the records too',
+    removeZoneEffect: (count: number) =>
+      `This deletes ${plural(count, 'record set', 'record sets')}. The zone's keys lose their ` +
+      'access to it, and its other names are forwarded like any outside name.',
     keys: 'Keys for dynamic updates',
     none: 'A key lets a DHCP server, certbot or Ansible change the records of a zone.',
     key: 'Key name',
@@ -32,6 +42,14 @@ export const zoneKeyTexts = defineTexts(
     records: '记录数',
     serial: '序列号',
     states: { hidden: '被区域文件遮蔽', importing: '正在导入', broken: '有错误' },
+    removeZoneLabel: (zone) => `删除区域 ${zone}`,
+    removeZoneTitle: (zone) => `删除区域 ${zone}？`,
+    hasRecords: (count) =>
+      `该区域有 ${number(count)} 个记录集。删除区域后 Cairn 仍可应答这些记录，委派等依赖区域的记录除外。`,
+    keepRecords: '保留记录',
+    removeRecords: '同时删除记录',
+    removeZoneEffect: (count) =>
+      `将删除 ${number(count)} 个记录集。密钥将无法再修改该区域，区域中的其他名称将按外部名称转发。`,
     keys: '动态更新密钥',
     none: 'DHCP 服务器、certbot 或 Ansible 可使用密钥修改区域中的记录。',
     key: '密钥名称',

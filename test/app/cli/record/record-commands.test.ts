@@ -215,6 +215,31 @@ test('a repeated deletion of one label leaves the host of that name in the domai
   expect(await run('record', 'export')).toContain('mail.lan.')
 })
 
+test("an alias's target of one label is an existing host, or else a service", async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  for (const serviceName of ['orders', 'nas', 'A@@pay', 'A@@cart', 'B@@cart', 'A@@orders']) {
+    const query = { serviceName, ip: '10.0.1.1', port: '80' }
+    await http.server.inject({ method: 'POST', url: '/nacos/v1/ns/instance', query })
+  }
+  await run('record', 'add', 'nas.lan', '10.0.0.5', '--short')
+  expect(await run('record', 'add', 'a.lan', 'nas')).toContain('CNAME nas.lan.')
+  expect(await run('record', 'add', 'b.lan', 'orders')).toContain('CNAME orders.nacos.')
+  expect(await run('record', 'add', 'c.lan', 'ALIAS', 'orders')).toContain('ALIAS orders.nacos.')
+  expect(await run('record', 'add', 'd.lan', 'pay')).toMatch(/CNAME pay\.\S+\.nacos\./)
+  expect(await run('record', 'add', 'e.lan', 'cart')).toContain('several groups have a service')
+})
+
+test('the other names of a replaced address are offered the new one', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('record', 'add', 'pool.lan', '10.0.6.11', '10.0.6.12', '10.0.6.14')
+  await run('record', 'add', 'web.lan', '10.0.6.12', '10.0.6.14')
+  const set = (...values: string[]) => run('record', 'set', 'pool.lan', ...values)
+  expect(await set('10.0.6.11', '10.0.6.13', '10.0.6.14')).toContain('move 10.0.6.12 10.0.6.13')
+  expect(await set('10.0.6.11', '10.0.6.13')).not.toContain('record move')
+})
+
 function writeFiles(files: Record<string, string>): readonly string[] {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-records-'))
   onTestFinished(() => folder.remove())

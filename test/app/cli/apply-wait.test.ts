@@ -2,7 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
-import { waitUntilStoppable } from '../../../src/app/cli/apply/wait.ts'
+import { waitUntilStoppable, waitUntilUp } from '../../../src/app/cli/apply/wait.ts'
+import type { ServiceRef } from '../../../src/core/registry/state.ts'
+import { HttpFixture } from '../../adapters/http/fixture.ts'
 
 test('apply --wait warns of a silent member, and succeeds', async () => {
   await using server = createServer((_, response) => {
@@ -33,4 +35,33 @@ test('apply --wait warns of a silent member, and succeeds', async () => {
   const times = { appliedAt: -60_000, deadline: Infinity }
   expect(await waitUntilStoppable([plan], times, context)).toBe(0)
   expect(output).toContain('member b did not confirm the change')
+})
+
+test('apply --wait reads many unchanged services at once, and still finds an empty one', async () => {
+  await using http = new HttpFixture()
+  const names = Array.from({ length: 60 }, (_, i) => `s${i}`)
+  await http.server.inject({ method: 'POST', url: '/nacos/v1/ns/service?serviceName=s0' })
+  for (const name of names.slice(1)) {
+    const url = `/nacos/v1/ns/instance?serviceName=${name}&ip=10.0.0.1&port=80`
+    await http.server.inject({ method: 'POST', url })
+  }
+  const url = await http.server.listen({ host: '127.0.0.1', port: 0 })
+  let requests = 0
+  http.server.server.on('request', () => requests++)
+  let output = ''
+  const write = (text: string): void => void (output += text)
+  const context = {
+    url,
+    zone: 'nacos.',
+    write,
+    writeStderr: write,
+    waitForSignal: async () => true as const,
+  }
+  const services = names.map((name) => ({
+    ref: { namespace: 'public', group: 'DEFAULT_GROUP', name } as ServiceRef,
+    isChanged: false,
+  }))
+  expect(await waitUntilUp(services, { leftMs: 0, timeoutSeconds: 0 }, context)).toBe(1)
+  expect(output).toMatch(/^s0\.nacos is .*\ncairn: .* 1 name is not up/)
+  expect(requests).toBe(2)
 })

@@ -59,9 +59,10 @@ export function watchChange(
     const lost = before.difference(reached)
     return {
       lacks: (['reverse', 'short'] as const).filter((part) => hosts.some((set) => !set[part])),
-      leftBehind: listShared(lost).map((shared) => ({
-        ...shared,
-        replacedBy: findReplacement(shared.address, gained),
+      leftBehind: listShared(lost).map(({ address, names }) => ({
+        address,
+        names,
+        replacedBy: findReplacement(address, gained),
       })),
       sharedWith: listShared(gained),
       brokenAliases: existing

@@ -4,8 +4,8 @@ import { parseName } from '../../core/dns/name.ts'
 import { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { isWildcard, shortNameOf } from '../../core/dns/stored/names.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
-import type { NamespaceId, ServiceName } from '../../core/registry/ids.ts'
-import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import type { NamespaceId } from '../../core/registry/ids.ts'
+import { findService, serviceId, servicesOf, type ServiceRef } from '../../core/registry/state.ts'
 import { NameView } from '../../core/risks/name-view.ts'
 import { hostTargetOf, listLabels, ServiceView } from '../../core/risks/service-view.ts'
 import { TargetIndex } from '../../core/risks/target-index.ts'
@@ -66,10 +66,8 @@ export class LocalNames {
 
   /** Returns the services of a namespace that have this name, in any group. */
   listNamesakes(namespace: NamespaceId, name: string): readonly ServiceRef[] {
-    const groups = this.#deps.registry.snapshot.namespaces.get(namespace)?.groups.values() ?? []
-    return Array.from(groups).flatMap(
-      ({ services }) => services.get(name as ServiceName)?.ref ?? [],
-    )
+    const services = servicesOf(this.#deps.registry.snapshot.namespaces.get(namespace))
+    return Array.from(services, ({ ref }) => ref).filter((ref) => ref.name === name)
   }
 
   hashNameOf(ref: ServiceRef): string {

@@ -37,7 +37,7 @@ function flagsOf(upstream: string, lifted?: 'view' | 'recursion' | 'forwarders' 
 type Call = readonly [method: string, path: string, form: Record<string, string>]
 
 async function call(server: TestServer, [method, path, form]: Call): Promise<string> {
-  const query = new URLSearchParams({ ...form, acceptAll: 'true' })
+  const query = new URLSearchParams({ ...form, acceptAll: 'true' }).toString()
   for (;;) {
     const response = await sendRequest(`${server.url}${path}?${query}`, { method })
     const text = await response.text()
@@ -59,19 +59,29 @@ function instance(name: string, ip: string, enabled = true): Call {
   return ['POST', '/nacos/v1/ns/instance', { ...form, ...scope }]
 }
 
+interface Drawn {
+  readonly name: string
+  readonly calls: readonly Call[]
+}
+
+function bare(name: string): Drawn {
+  return { name, calls: [] }
+}
+
+function service(name: string, enabled = true): Drawn {
+  return { name, calls: [instance(name, '10.0.0.1', enabled)] }
+}
+
+function stored(name: string, type: string, value: string): Drawn {
+  return { name, calls: [record(name, type, value)] }
+}
+
+function alias(name: string, type: string, target: Drawn): Drawn {
+  return { name, calls: [...target.calls, record(name, type, `${target.name}.`)] }
+}
+
 /** Draws a name with a label that is unique, and the calls that create it. */
-function drawName(pick: <Item>(items: readonly Item[]) => Item, id: string, depth = 0) {
-  type Drawn = { name: string; calls: readonly Call[] }
-  const bare = (name: string): Drawn => ({ name, calls: [] })
-  const service = (name: string, enabled = true): Drawn => {
-    return { name, calls: [instance(name, '10.0.0.1', enabled)] }
-  }
-  const stored = (name: string, type: string, value: string): Drawn => {
-    return { name, calls: [record(name, type, value)] }
-  }
-  const alias = (name: string, type: string, target: Drawn): Drawn => {
-    return { name, calls: [...target.calls, record(name, type, `${target.name}.`)] }
-  }
+function drawName(pick: <Item>(items: readonly Item[]) => Item, id: string, depth = 0): Drawn {
   const services = [
     () => service(`${id}.nacos`),
     () => service(`${id}.nacos`, false),
@@ -97,7 +107,7 @@ function drawName(pick: <Item>(items: readonly Item[]) => Item, id: string, dept
     () => alias(`${id}a.corp.lan`, 'ALIAS', pick(services)()),
     () => alias(`${id}.corp.lan`, 'CNAME', stored(`${id}l.corp.lan`, 'CNAME', `${id}.corp.lan.`)),
   ]
-  return pick(depth < 2 && pick([true, false]) ? aliases : ends)() as Drawn
+  return pick(depth < 2 && pick([true, false]) ? aliases : ends)()
 }
 
 async function resolve(server: TestServer, client: string, name: string, type: string) {

@@ -115,7 +115,7 @@ function explainMiss(
   question: ExplainQuery,
   grant: Grant<ReadOwnAccount>,
 ): ReturnType<typeof suggestName> {
-  const views = [...explainer.views]
+  const views = new Set(explainer.views)
   return suggestName(question.name, settings.dns.zone, snapshot(), {
     aliases: aliases.labels,
     nameOf: (ref) => aliases.nameOf(ref),
@@ -123,7 +123,7 @@ function explainMiss(
     mayRead: (namespace) => grant.may({ verb: 'read', subject: 'naming', namespace }),
     isHidden: (namespace) => {
       const view = visibility.viewOf(namespace)
-      return view !== undefined && !views.includes(view)
+      return view !== undefined && !views.has(view)
     },
     existsInView: () =>
       explainer.explain({ ...question, sight: 'everything' }).service !== undefined,

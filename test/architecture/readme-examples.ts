@@ -14,6 +14,9 @@
  *
  * `test:file name="web.toml"` marks a `toml` or `text` block that the later `test:server` examples
  * can read. Those examples run in a temporary directory.
+ *
+ * `test:hosts addresses="10.0.0.11 10.0.0.12"` names hosts whose health checks must pass. In the
+ * whole document, each becomes a loopback address with a web server.
  */
 const KINDS = ['start', 'server', 'register', 'loop', 'skip'] as const
 
@@ -54,6 +57,29 @@ const FILE_BLOCK = /<!-- test:file name="([^"]+)" -->\s*^```(?:toml|text)\n([\s\
 export function filesBefore(markdown: string, line: number): ReadonlyMap<string, string> {
   const blocks = markdown.split('\n', line).join('\n').matchAll(FILE_BLOCK)
   return new Map([...blocks].map(([, name = '', content = '']) => [name, content]))
+}
+
+/** Returns the loopback addresses that stand in for the hosts of a document's `test:hosts`. */
+export function standInsOf(markdown: string): readonly string[] {
+  return hostsOf(markdown).map(toLoopback)
+}
+
+/** Replaces those hosts with their stand-ins, which listen on the port number of the HTTP API. */
+export function withStandIns(markdown: string): string {
+  const hosts = hostsOf(markdown)
+  return markdown.replaceAll(/\b(10\.0\.0\.\d+)(:\d+)?/g, (text, host: string, port?: string) => {
+    if (!hosts.includes(host)) return text
+    return port === undefined ? toLoopback(host) : `${toLoopback(host)}:8848`
+  })
+}
+
+function hostsOf(markdown: string): readonly string[] {
+  const [, attributes = ''] = /<!-- test:hosts([^>]*)-->/.exec(markdown) ?? []
+  return attributeOf(attributes, 'addresses').split(' ').filter(Boolean)
+}
+
+function toLoopback(host: string): string {
+  return host.replace(/^10\./, '127.')
 }
 
 /** Moves the instances of a service file to loopback, because the server checks their health. */

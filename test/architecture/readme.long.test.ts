@@ -1,15 +1,17 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { listManual } from './documents.ts'
 import {
   filesBefore,
   parseExamples,
+  standInsOf,
   withLoopbackInstances,
   withPorts,
+  withStandIns,
   type Example,
   type ServerPorts,
 } from './readme-examples.ts'
@@ -31,7 +33,8 @@ const START = 'npm start'
 const PROGRAM = [process.execPath, ...NODE_FLAGS, MAIN].map((word) => `'${word}'`).join(' ')
 
 describe.each(DOCUMENTS)('%s', (document) => {
-  const markdown = readFileSync(join(ROOT, document), 'utf8')
+  const page = readFileSync(join(ROOT, document), 'utf8')
+  const markdown = withStandIns(page)
   // Only the pages that tell how to start the checkout run its own commands.
   const usesCheckout = markdown.includes('<!-- test:start')
   const start = usesCheckout ? START : PROGRAM
@@ -51,9 +54,16 @@ describe.each(DOCUMENTS)('%s', (document) => {
     await server?.[Symbol.asyncDispose]()
   })
 
+  async function startServer(): Promise<ReadmeServer> {
+    const started = await ReadmeServer.start(ROOT, start)
+    const standIns = standInsOf(page)
+    if (standIns.length > 0) kept.push(serveHttp(standIns, started.ports.http))
+    return started
+  }
+
   test.for(of('register'))('line $line registers an instance', async (example, { skip }) => {
     if (!hasProgram('dig')) skip('not installed: dig')
-    server ??= await ReadmeServer.start(ROOT, start)
+    server ??= await startServer()
     const { ports } = server
     kept.push(keep(example, ports))
     await expect.poll(() => answer(example, ports)).toBe(example.expect)
@@ -62,7 +72,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   test.for(of('server'))('line $line succeeds as documented', async (example, { skip }) => {
     const missing = example.needs.filter((name) => !hasProgram(name))
     if (missing.length > 0) skip(`not installed: ${missing.join(', ')}`)
-    server ??= await ReadmeServer.start(ROOT, start)
+    server ??= await startServer()
     const { ports } = server
     const files = filesBefore(markdown, example.line)
     const cwd = files.size === 0 ? ROOT : createDirectory(files, ports)
@@ -78,7 +88,7 @@ describe.each(DOCUMENTS)('%s', (document) => {
   test.for(of('loop'))('line $line keeps an instance registered', async (example, { skip }) => {
     const missing = example.needs.filter((name) => !hasProgram(name))
     if (missing.length > 0) skip(`not installed: ${missing.join(', ')}`)
-    server ??= await ReadmeServer.start(ROOT, start)
+    server ??= await startServer()
     const { ports } = server
     kept.push(keep(example, ports))
     await expect.poll(() => answer(example, ports)).toBe(example.expect)
@@ -158,6 +168,7 @@ function createDirectory(files: ReadonlyMap<string, string>, ports: ServerPorts)
   const command = `#!/bin/sh\nexec '${join(ROOT, 'cairn')}' "$@"\n`
   writeFileSync(join(directory, 'cairn'), command, { mode: 0o755 })
   for (const [name, content] of files) {
+    mkdirSync(dirname(join(directory, name)), { recursive: true })
     writeFileSync(join(directory, name), withLoopbackInstances(content, ports))
   }
   return directory
@@ -177,6 +188,13 @@ function keep(example: Example, ports: ServerPorts): ChildProcess {
   const script = withPorts(example.script, ports)
   const options = { cwd: ROOT, env: envOf(ports), detached: true, stdio: 'ignore' } as const
   return spawn('sh', ['-c', script], options)
+}
+
+/** Starts web servers in another process, because this one blocks while an example runs. */
+function serveHttp(addresses: readonly string[], port: number): ChildProcess {
+  const program = `for (const address of ${JSON.stringify(addresses)})
+    http.createServer((_, response) => response.end()).listen(${port}, address)`
+  return spawn(process.execPath, ['-e', program], { detached: true, stdio: 'ignore' })
 }
 
 function answer({ name }: Example, { dns }: ServerPorts): string {

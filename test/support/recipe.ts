@@ -7,6 +7,7 @@ const READMES = [
   '../../docs/dns/resolvers.md',
   '../../docs/dns/load-balancers.md',
   '../../docs/operations/proxies.md',
+  '../../docs/services/release.md',
   '../../README.md',
 ]
 /** Cairn's address and port as written in the recipes. */

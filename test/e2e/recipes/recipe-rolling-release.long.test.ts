@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { makeDirectory } from '../../support/server.ts'
 
-const GUIDE = join(import.meta.dirname, '../../../docs/services/rolling-release.md')
+const GUIDE = join(import.meta.dirname, '../../../docs/services/release.md')
 const HAS_ANSIBLE = spawnSync('sh', ['-c', 'command -v ansible-playbook']).status === 0
 const CAIRN = `#!/bin/sh
 echo "$2 $3" >>"$(dirname "$0")/calls"

@@ -14,7 +14,7 @@ import {
   type WebHost,
 } from './site.ts'
 
-export const DRAINS = 'services/drain-and-override'
+export const DRAINS = 'services/release'
 export const UNIT_HOSTS = ['web1', 'web2', 'app'] as const
 const NACOS = join(import.meta.dirname, '../nacos')
 const NACOS_1 = java('1.4.8')
@@ -133,7 +133,7 @@ export async function drainWith(
 }
 
 export function drain(site: ChoreSite, provider: Provider): Promise<Disposable> {
-  const args = `orders ${PROVIDERS[provider]}:8080 --nacos --wait`
+  const args = `orders ${PROVIDERS[provider]}:8080 --wait`
   return drainWith(site, provider, site.manual.quote(DRAINS, 'cairn instance drain', args))
 }
 

@@ -32,7 +32,7 @@ async function deployWeb(site: ChoreSite): Promise<void> {
 
 function applyPolicy(site: ChoreSite, policy: string): void {
   site.write('b', 'root/web.toml', `[service.orders]\n${policy}\n`)
-  site.enter('b', site.manual.quote(CANARY, 'cairn apply web.toml --owner web --prune'))
+  site.enter('b', site.manual.quote(CANARY, 'cairn apply web.toml --owner web', '--prune'))
 }
 
 /** Starts a new version on the spare host, raises its share from 0%, and returns the version. */
@@ -81,7 +81,7 @@ async function removeCanary(site: ChoreSite): Promise<void> {
 
 async function reboot(site: ChoreSite): Promise<void> {
   const { web, manual } = site
-  const command = manual.quote(DRAINS, 'cairn host drain', `${PROVIDERS[web]} --wait --keep`)
+  const command = manual.quote(DRAINS, 'cairn host drain', `${PROVIDERS[web]} --wait`)
   const bans = await drainWith(site, web, command)
   site.do(web, 'systemctl stop nginx')
   site.saveJournal(web)

@@ -1,4 +1,4 @@
-// Follows the recipes "Older nginx" and "HAProxy" of docs/dns/load-balancers.md on booted Debian
+// Follows the manual's recipes for the unit `cairn-nginx` and for HAProxy on booted Debian
 // machines: a Cairn server that also runs the instances, and a proxy with cairn-cli and Debian's
 // nginx and HAProxy. Neither proxy repeats a request, so each one to a stopped instance fails.
 // Usage: `nginx-watch.ts NEW.deb NEW-CLI.deb BASE [RELEASES]`. See ../README.md.
@@ -13,6 +13,7 @@ import { logStep } from './set-up.ts'
 import { NO_RETRIES, SteadyClient } from './steady-client.ts'
 
 const GUIDE = 'docs/dns/load-balancers.md'
+const NGINX_GUIDE = 'docs/services/release.md'
 const CAIRN = '10.0.0.53'
 const PROXY = '10.0.0.11'
 const NGINX_PORT = 8080
@@ -79,9 +80,13 @@ onCairn('systemctl stop haproxy nginx')
 onCairn(readRecipe('docs/install/packages.md', 'serve-network'))
 onCairn('cairn health --wait 60')
 release(() => 'true')
-put('proxy', 'etc/cairn/nginx.env', readRecipe(GUIDE, 'nginx-watch-env'))
+put(
+  'proxy',
+  'etc/cairn/nginx.env',
+  readRecipe(NGINX_GUIDE, 'nginx-watch-env').replace('10.0.0.1', CAIRN),
+)
 onProxy('systemctl enable --now cairn-nginx')
-put('proxy', UPSTREAM_FILE, readRecipe(GUIDE, 'nginx-watch') + NO_RETRIES)
+put('proxy', UPSTREAM_FILE, readRecipe(NGINX_GUIDE, 'nginx-watch') + NO_RETRIES)
 put('proxy', HAPROXY_FILE, HAPROXY_CONFIG)
 onProxy('systemctl reload nginx; sh /usr/lib/cairn/reload-haproxy.sh')
 for (const port of [NGINX_PORT, HAPROXY_PORT]) await eventually(() => get(port))
@@ -166,7 +171,7 @@ async function overflowZone(): Promise<void> {
 }
 
 function configureLarge(size: string): void {
-  const recipe = readRecipe(GUIDE, 'nginx-watch').replaceAll('orders', 'large')
+  const recipe = readRecipe(NGINX_GUIDE, 'nginx-watch').replaceAll('orders', 'large')
   const site = recipe.replace('4m', size).replace('8080', '8091')
   put('proxy', OTHER_SITE, `${site}server { listen 8092; return 200 $server_addr; }`)
 }

@@ -1,4 +1,4 @@
-// Runs the playbook of docs/services/rolling-release.md against three booted Debian hosts, while
+// Runs the playbook of docs/services/release.md against three booted Debian hosts, while
 // steady requests pass through Debian's nginx. Each host runs two applications: `orders` is listed
 // in a service file, and `billing` registers itself.
 // Usage: `rolling-release.ts NEW.deb NEW-CLI.deb BASE [RELEASES]`. See ../README.md.
@@ -12,7 +12,7 @@ import { readRecipe } from './page-blocks.ts'
 import { logStep } from './set-up.ts'
 import { NO_RETRIES, SteadyClient } from './steady-client.ts'
 
-const PROXY_GUIDE = 'docs/dns/load-balancers.md'
+const GUIDE = 'docs/services/release.md'
 const CAIRN = '10.0.0.53'
 const HOSTS = { a: '10.0.0.11', b: '10.0.0.12', c: '10.0.0.13' } as const
 /** The port of each application, and of nginx for that application. */
@@ -72,7 +72,7 @@ copyFileSync(serverPackage, join(machines.directory, 'cairn', 'p.deb'))
 onCairn('dpkg -i /p.deb; rm /p.deb')
 onCairn(readRecipe('docs/install/packages.md', 'serve-network'))
 onCairn('cairn health --wait 60')
-const account = onCairn(readRecipe('docs/services/ordinary-programs.md', 'account'))
+const account = onCairn(readRecipe(GUIDE, 'account'))
 const [key = ''] = /cairn_\S+/.exec(account) ?? []
 
 for (const [name, address] of Object.entries(HOSTS)) {
@@ -100,11 +100,11 @@ const names = Object.keys(PORTS).join(' ')
 put(
   'cairn',
   'etc/cairn/nginx.env',
-  readRecipe(PROXY_GUIDE, 'nginx-watch-env').replace('orders', names),
+  readRecipe(GUIDE, 'nginx-watch-env').replace('orders', names).replace('10.0.0.1', CAIRN),
 )
 onCairn('systemctl enable --now cairn-nginx')
 const sites = Object.entries(PORTS).map(([name, port]) =>
-  readRecipe(PROXY_GUIDE, 'nginx-watch').replaceAll('orders', name).replace('8080', String(port)),
+  readRecipe(GUIDE, 'nginx-watch').replaceAll('orders', name).replace('8080', String(port)),
 )
 put('cairn', 'etc/nginx/conf.d/sites.conf', sites.join('') + NO_RETRIES)
 await eventually(() =>
@@ -113,7 +113,7 @@ await eventually(() =>
 onCairn('sh /usr/lib/cairn/reload-nginx.sh')
 const clients = Object.values(PORTS).map((port) => new SteadyClient(machines, 'cairn', port))
 
-const playbook = readRecipe('docs/services/rolling-release.md', 'ansible-rolling')
+const playbook = readRecipe(GUIDE, 'ansible-rolling')
 assert.doesNotMatch(playbook, /pause|sleep|wait_for|delay/)
 writeFileSync(join(work, 'release.yml'), playbook)
 const inventory = Object.entries(HOSTS).map(([name, ip]) => `${name} ansible_host=${ip}`)

@@ -6,7 +6,7 @@ import * as site from './site.ts'
 
 /** An instance is certainly live this long after a heartbeat, and unhealthy after 15 s. */
 const LEASE_MS = 11_000
-/** From "Heartbeats" in docs/services/health-checks.md. */
+/** From "Heartbeats" in docs/reference/nacos-clients.md. */
 const CRASH_MS = {
   http: { absent: 15_000, removed: 30_000 },
   grpc: { absent: 0, removed: 60_000 },

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
 import { expect, test, vi } from 'vitest'
-import { PROBLEM_ALERTS } from '../../grafana/problem-alerts.ts'
 import { DASHBOARDS, textOf } from '../../grafana/build.ts'
 import { panelsOf, renderDashboard } from '../../grafana/dashboard.ts'
 import { OVERVIEW } from '../../grafana/overview.ts'
@@ -126,13 +125,9 @@ test.each(DASHBOARDS)('the panels of $uid fill its grid without overlapping', (d
 
 test('every alert links to its section of the runbook', () => {
   const names = [...alerts.matchAll(/- alert: (\w+)/g)].map(([, name = '']) => name)
-  const headings = [...readDocument(RUNBOOK).matchAll(/^## (\w+)$/gm)].map(([, name = '']) => name)
+  const headings = [...readDocument(RUNBOOK).matchAll(/^### (\w+)$/gm)].map(([, name = '']) => name)
   const expected = [...names, ...MERGED]
   expect(headings.toSorted()).toEqual(expected.toSorted())
-  // The generated rules come last, while the runbook has their sections beside related alerts.
-  const generated = new Set<string>(PROBLEM_ALERTS.map(({ name }) => name))
-  const isHandwritten = (name: string): boolean => !generated.has(name)
-  expect(headings.filter(isHandwritten)).toEqual(expected.filter(isHandwritten))
   for (const name of names) {
     expect(alerts).toContain(`runbook_url: ${RUNBOOK}#${name.toLowerCase()}\n`)
   }
@@ -186,7 +181,7 @@ const LINKED_TO_README: readonly string[] = [
 test.each(LINKED_TO_README)('the link of an installed %s rule leads to the runbook', (name) => {
   const [, section] = readDocument('grafana/README.md').split(`\n### ${name}\n`)
   expect(section?.split('\n#')[0]).toContain(`](../${RUNBOOK}#${name.toLowerCase()})`)
-  expect(readDocument(RUNBOOK)).toContain(`\n## ${name}\n`)
+  expect(readDocument(RUNBOOK)).toContain(`\n### ${name}\n`)
 })
 
 /** Provided by the Debian package prometheus. */

@@ -37,7 +37,7 @@ function listServers(site: ChoreSite, client: Client): string {
 }
 
 function startJava(site: ChoreSite, client: Client, args: readonly string[]): void {
-  const options = site.manual.readBlock('operations/tls', '-DserverAddr', {
+  const options = site.manual.readBlock('nacos/compatibility', '-DserverAddr', {
     '/usr/local/share/ca-certificates/cairn.crt': `${site.logs}/ca.crt`,
   })
   const tls = [

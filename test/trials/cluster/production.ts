@@ -39,12 +39,12 @@ function setUpPrometheus(): void {
   const recipe = readBlocks('monitoring.md').find(({ script }) => script.includes('promtool'))
   assert.ok(recipe, 'the guide to monitoring has no recipe')
   const script = recipe.script.replaceAll('sudo ', '').replace('apt install', 'apt install -y')
-  follow(`# on c\n${script}`, '')
+  follow(`# on a\n${script}`, '')
 }
 
 function expectAlert(): void {
   const query = 'ALERTS{alertstate="firing",severity="critical"}'
-  const alerts = on('c', `promtool query instant http://127.0.0.1:9090 '${query}'`)
+  const alerts = on('a', `promtool query instant http://127.0.0.1:9090 '${query}'`)
   assert.match(alerts, /^ALERTS.*\n$/)
   logStep(alerts)
 }

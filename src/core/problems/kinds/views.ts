@@ -11,7 +11,7 @@ export const VIEW_PROBLEMS: ProblemTable<
     label: 'A setting names no namespace',
     severity: 'error',
     meaning:
-      'A view or [another setting](../dns/views.md#how-settings-name-a-namespace) names a ' +
+      'A view or [another setting](views.md#how-settings-name-a-namespace) names a ' +
       'namespace that does not exist, or two views name the same one.',
     effect: 'That entry has no effect. A misspelt view hides nothing.',
     alert: {

@@ -18,12 +18,15 @@ const PATTERNS: readonly string[] = [
   'zones/{README.md,*.zone}',
 ]
 
+/** The pages for contributors, which are of no use without the source code. */
+const EXCLUDED: readonly string[] = ['docs/internals/**']
+
 /**
  * Yields the documentation that the packages include, with paths relative to `root`. The paths are
  * sorted to keep the build hash reproducible.
  */
 export function* readDocumentation(root: string): Iterable<[path: string, content: Buffer]> {
-  const paths = globSync(PATTERNS, { cwd: root }).toSorted()
+  const paths = globSync(PATTERNS, { cwd: root, exclude: EXCLUDED }).toSorted()
   for (const path of paths) {
     const content = readFileSync(join(root, path))
     yield [path, path.endsWith('.md') ? withoutDeadLinks(content, path, paths) : content]

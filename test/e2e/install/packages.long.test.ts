@@ -80,6 +80,7 @@ function expectDocumentation(directory: string): void {
       'grafana/provisioning/dashboards/cairn.yaml',
     ]),
   )
+  expect(readdirSync(join(directory, 'docs'))).not.toContain('internals')
   expect(checkLinks(directory)).toEqual([])
 }
 

@@ -8,6 +8,7 @@ import {
 import { readLineage } from '../../core/health/evidence.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
 import { combineChannels } from '../../core/roles/channels.ts'
+import { isObject } from '../../kernel/json.ts'
 import type { Findings, ProbeConnection } from './connection.ts'
 import {
   omitTaggedGtids,
@@ -27,6 +28,7 @@ const OTHER_VARIABLES = [
   'wsrep_provider',
   'wsrep_reject_queries',
   'group_replication_group_name',
+  'group_replication_start_on_boot',
   'server_uuid',
   'gtid_mode',
   'gtid_current_pos',
@@ -53,6 +55,12 @@ const GALERA_STATUS = show('status', [
 const REPLICA_STATUS = show('status', ['uptime', 'slave_running', 'slaves_running'])
 const GROUP_MEMBERS =
   'select member_id, member_state from performance_schema.replication_group_members'
+/** Needs no grant, and fails with `NOT_ONLINE` unless the server is ONLINE in a majority. */
+const GROUP_PROTOCOL = 'select group_replication_get_communication_protocol()'
+/** MySQL's number for the error "Can't initialize function". */
+const NOT_ONLINE = 1123
+/** Counts the statements `START GROUP_REPLICATION` since the server has started. */
+const GROUP_STARTS = show('status', ['com_group_replication_start'])
 /** SHOW would cut a long set. */
 const GTID_SET = 'select @@global.gtid_executed as gtids'
 const MYSQL_CHANNELS =
@@ -143,7 +151,7 @@ async function findGroupUnfitness(
 ): Promise<ProbeResult | undefined> {
   if (!state.get('group_replication_group_name')) return undefined
   const members = await session.queryIfAllowed(GROUP_MEMBERS)
-  if (members === undefined) return undefined
+  if (members === undefined) return findGroupUnfitnessWithoutGrant(session, state)
   const self = members.find((row) => row['member_id'] === state.get('server_uuid'))
   switch (self?.['member_state'] ?? 'OFFLINE') {
     case 'ONLINE':
@@ -157,20 +165,54 @@ async function findGroupUnfitness(
   }
 }
 
+/**
+ * Judges a server whose state in its group the account may not read. Any account can still learn
+ * whether the server is ONLINE, but not why it is not. Two kinds of servers need not be ONLINE:
+ *
+ * - A writable one, because a group makes a member read-only while it recovers or is out.
+ * - One that has not tried to join, such as an ordinary replica before a migration to a group.
+ */
+async function findGroupUnfitnessWithoutGrant(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<ProbeResult | undefined> {
+  if (!isReadOnly(state) || !(await hasTriedToJoin(session, state))) return undefined
+  try {
+    await session.queryIfAllowed(GROUP_PROTOCOL)
+    return undefined
+  } catch (error) {
+    if (isObject(error) && error['errno'] === NOT_ONLINE) return NO_QUORUM
+    throw error
+  }
+}
+
+async function hasTriedToJoin(
+  session: Pick<MysqlSession, 'queryIfAllowed'>,
+  state: ServerState,
+): Promise<boolean> {
+  if (state.get('group_replication_start_on_boot') === 'ON') return true
+  const starts = toEntries((await session.queryIfAllowed(GROUP_STARTS)) ?? [])
+  return starts.some(([, count]) => Number(count) > 0)
+}
+
 /** A recovering member votes like any other. */
 function reachesMajority(members: readonly Row[]): boolean {
   const voters = members.filter((row) => /^(?:ONLINE|RECOVERING)$/.test(row['member_state'] ?? ''))
   return voters.length * 2 > members.length
 }
 
-/** Returns true if a server outside its group takes writes, or may have a source of its own. */
+/**
+ * Returns true if a server outside its group takes writes, may have a source of its own, or has
+ * never tried to join. A server gets the group's channels at its first attempt, and keeps them.
+ */
 async function isOrdinaryServer(
   session: Pick<MysqlSession, 'queryIfAllowed'>,
   state: ServerState,
 ): Promise<boolean> {
   if (!isReadOnly(state)) return true
   const channels = await session.queryIfAllowed(MYSQL_CHANNELS)
-  return channels === undefined || channels.some((row) => !belongsToGroup(row))
+  if (channels === undefined || channels.length === 0) return true
+  return channels.some((row) => !belongsToGroup(row))
 }
 
 /** Returns a passed result with the server's role, or the reason why the server has no role. */

@@ -36,8 +36,13 @@ const DENIALS: ReadonlyMap<number, ProbeResult['denial']> = new Map([
     4151,
   ].map((number) => [number, 'login'] as const),
 ])
-/** The errors for a missing privilege, table or variable, and for unknown syntax. */
-const QUERY_DENIED: ReadonlySet<number> = new Set([1044, 1045, 1064, 1142, 1143, 1146, 1193, 1227])
+/**
+ * The errors for a missing privilege, table, function or variable, and for unknown syntax. MySQL
+ * takes an unknown function for a stored one, and so reports that no database is selected (1046).
+ */
+const QUERY_DENIED: ReadonlySet<number> = new Set([
+  1044, 1045, 1046, 1064, 1142, 1143, 1146, 1193, 1227, 1305, 1370,
+])
 
 /**
  * Well-formed but wrong replies for the login plugins that checks do not support, by the length of

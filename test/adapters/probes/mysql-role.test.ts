@@ -131,7 +131,28 @@ test.each([
 
 test.each([
   [GROUP_STOPPED, 'no_quorum'],
+  [[], ''],
   [[...GROUP_STOPPED, 'a ON ON'], ''],
 ])('a read-only server outside its group, with %j, has the error %j', async (channels, error) => {
   expect(await checkRole(sessionWith(channels, 'OFFLINE'), MEMBER)).toMatchObject({ error })
+})
+
+test.each([
+  ['is ONLINE', { starts: 1, isOnline: true }, ''],
+  ['has been told to join', { starts: 1 }, 'no_quorum'],
+  ['joins when it boots', { variables: { group_replication_start_on_boot: 'ON' } }, 'no_quorum'],
+  ['has never tried to join', {}, ''],
+  ['is writable', { starts: 1, variables: { read_only: 'OFF' } }, ''],
+])('without grants, a server with a group that %s is judged', async (_, given, error) => {
+  const server = { starts: 0, isOnline: false, variables: {}, ...given }
+  const queryIfAllowed = async (sql: string) => {
+    if (sql.includes('performance_schema')) return undefined
+    if (sql.startsWith('show')) {
+      return [{ variable_name: 'Com_group_replication_start', value: `${server.starts}` }]
+    }
+    if (server.isOnline) return []
+    throw Object.assign(new Error('not ONLINE'), { errno: 1123 })
+  }
+  const state = new Map([...MEMBER, ...Object.entries<string>(server.variables)])
+  expect(await checkRole({ queryIfAllowed }, state)).toMatchObject({ error })
 })

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { GroupTraffic } from '../../support/databases/group-traffic.ts'
 import { GUIDE_LOGIN } from '../../support/databases/guide-account.ts'
 import { runCheck, summarize } from '../../adapters/probes/fixture.ts'
 import { HAS_GALERA, HAS_MARIADB, MariaDb } from '../../support/databases/mariadb.ts'
@@ -194,44 +195,7 @@ test.skipIf(!HAS_GALERA)(
   },
 )
 
-/** Inserts a row every 100 ms into the server that `db.nacos` returns, as an application would. */
-function keepWriting(names: RoleNames, nodes: readonly MysqlGroupNode[]): AsyncDisposable {
-  return repeatUntilDisposed(async () => {
-    const [address] = await names.resolve('db')
-    const primary = nodes.find(({ host }) => host === address)
-    // Writes fail while the group changes its primary.
-    await primary?.run('insert into shop.orders values ()').catch(() => {})
-  })
-}
-
-/** Runs `action`, and checks every answer for `db-read.nacos` in that time. */
-async function expectReadsDuring(
-  names: RoleNames,
-  isRight: (addresses: readonly string[]) => boolean,
-  action: () => Promise<void>,
-): Promise<void> {
-  const answers: (readonly string[])[] = []
-  {
-    await using _ = repeatUntilDisposed(
-      async () => void answers.push(await names.resolve('db-read')),
-    )
-    await action()
-  }
-  expect(answers.length).toBeGreaterThan(0)
-  expect(answers.filter((addresses) => !isRight(addresses))).toEqual([])
-}
-
-function repeatUntilDisposed(step: () => Promise<void>): AsyncDisposable {
-  const stop = new AbortController()
-  const loop = (async () => {
-    for (; !stop.signal.aborted; await sleep(100)) await step()
-  })()
-  return { [Symbol.asyncDispose]: () => (stop.abort(), loop) }
-}
-
-const hasAny = (addresses: readonly string[]): boolean => addresses.length > 0
-const isOnly = (node: MysqlGroupNode) => (addresses: readonly string[]) =>
-  addresses.join() === node.host
+const GROUP_MAX_LAG_MS = 3_000
 
 test.skipIf(!HAS_MYSQL)(
   `a Group Replication primary and its current secondaries are returned ${notice(HAS_MYSQL, 'MySQL')}`,
@@ -241,56 +205,60 @@ test.skipIf(!HAS_MYSQL)(
     await using b = await MysqlGroupNode.start(B.host)
     await using c = await MysqlGroupNode.start(C.host)
     await a.join(a)
-    await a.run('create schema shop; create table shop.orders (id serial primary key)')
+    await a.run(GroupTraffic.SCHEMA)
     await b.join(a)
     await c.join(a)
     await using names = await RoleNames.start()
-    await names.apply([a, b, c], { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG, max_lag: '3s' })
+    const check = { type: 'mysql', ...GUIDE_LOGIN, ...MAX_LAG, max_lag: `${GROUP_MAX_LAG_MS}ms` }
+    await names.apply([a, b, c], check)
     await names.waitFor(a, b, c)
-    {
-      await using _ = keepWriting(names, [a, b, c])
-      await expectReadsDuring(names, hasAny, async () => {
-        await b.takeOver()
-        await names.waitFor(b, a, c)
-        await a.run('stop group_replication')
-        await names.waitFor(b, c)
-      })
-      await expectReadsDuring(names, isOnly(c), async () => {
-        await a.join(b, 'outdated')
-        await waitForStatus(names, a, undefined, 'loading')
-        await names.waitForChecks(a, 2)
-        await a.run('stop group_replication')
-      })
-      await expectReadsDuring(names, hasAny, async () => {
-        await a.join(b)
-        await names.waitFor(b, a, c)
-      })
+    await using traffic = new GroupTraffic(names, [a, b, c], GROUP_MAX_LAG_MS)
+    const checkWithoutGrants = async ({ host, port }: MysqlGroupNode): Promise<string> =>
+      summarize(await runCheck(port, { type: 'MYSQL', ...LOGIN, command: 'select 1' }, { host }))
 
-      // The group now writes below its highest transaction number.
-      const unblock = await c.blockWrites()
-      await waitForStatus(names, c, 'replica', 'replica_lagging')
-      const [{ gtids }] = (await b.run('select @@gtid_executed as gtids')) as [{ gtids: string }]
-      expect(gtids).toMatch(/:1-\d+:1\d{6}/)
-      await names.waitFor(b, a)
-      await expectReadsDuring(names, isOnly(a), () => names.waitForChecks(c, 2))
-      await unblock()
+    // After a switchover, the old primary leaves, and cannot catch up at its first attempt.
+    await traffic.waitForWrite(a)
+    await b.takeOver()
+    await names.waitFor(b, a, c)
+    await traffic.waitForWrite(b)
+    await a.run('stop group_replication')
+    await names.waitFor(b, c)
+    await a.join(b, 'outdated')
+    await waitForStatus(names, a, undefined, 'loading')
+    await names.waitForChecks(a, 2)
+    // This first login of the account needs the server's RSA key.
+    expect(await checkWithoutGrants(a)).toBe('failed no_quorum')
+    expect(await checkWithoutGrants(c)).toBe('passed')
+    await a.run('stop group_replication')
+    await a.join(b)
+    await names.waitFor(b, a, c)
 
-      await expectReadsDuring(names, hasAny, async () => {
-        await names.waitFor(b, a, c)
-        await c.takeOver()
-        await names.waitFor(c, a, b)
-        await a.run('set global group_replication_member_weight = 90')
-        await a.run('set global group_replication_member_expel_timeout = 0')
-        await b.run('set global group_replication_member_expel_timeout = 0')
-        await c.kill()
-        await names.waitFor(a, b)
-      })
-    }
+    // A secondary falls behind while the group writes below its highest transaction number.
+    const unblock = await c.blockWrites()
+    await waitForStatus(names, c, 'replica', 'replica_lagging')
+    const [{ gtids }] = (await b.run('select @@gtid_executed as gtids')) as [{ gtids: string }]
+    expect(gtids).toMatch(/:1-\d+:1\d{6}/)
+    await names.waitFor(b, a)
+    await names.waitForChecks(c, 2)
+    expect(await names.resolve('db-read')).toEqual([a.host])
+    await unblock()
+    await names.waitFor(b, a, c)
+
+    // That secondary becomes the primary, and is killed.
+    await c.takeOver()
+    await names.waitFor(c, a, b)
+    await traffic.waitForWrite(c)
+    await a.run('set global group_replication_member_weight = 90')
+    await a.run('set global group_replication_member_expel_timeout = 0')
+    await b.run('set global group_replication_member_expel_timeout = 0')
+    await c.kill()
+    await names.waitFor(a, b)
+    await traffic.waitForWrite(a)
+    expect(await traffic.stop()).toEqual([])
 
     await b.kill()
     await waitForStatus(names, a, undefined, 'no_quorum')
     await names.waitFor(undefined)
-    // This first login of the account needs the server's RSA key.
     const checker = { type: 'MYSQL', ...LOGIN, command: 'select 1' } as const
     expect(await runCheck(a.port, checker, { ...A, reportsRole: true })).toMatchObject({
       outcome: 'passed',

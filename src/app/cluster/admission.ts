@@ -12,7 +12,7 @@ const JOIN_TURN_MS = 60_000
 /** The number of Raft entries by which a learner that has caught up may lag behind. */
 const LAG_MAX = 1_000
 
-export interface Candidate {
+export interface JoinCandidate {
   readonly member: ClusterMember
   /** True if the same host has been admitted before, and may have etcd data from that attempt. */
   readonly isRetry: boolean
@@ -26,7 +26,7 @@ export interface Candidate {
 export async function admitMember(
   store: MemberStore,
   before: MemberSnapshot,
-  candidate: Candidate,
+  candidate: JoinCandidate,
   now: number,
 ): Promise<MemberSnapshot> {
   const { member, isRetry, tokens = before.tokens } = candidate

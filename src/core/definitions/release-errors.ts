@@ -3,7 +3,7 @@ import { CairnError } from '../../kernel/errors.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { RefusalError } from '../risks/refusal.ts'
 import type { RiskReport } from '../risks/risk.ts'
-import type { Candidate, RolloutVerdict } from './rollout.ts'
+import type { RolloutCandidate, RolloutVerdict } from './rollout.ts'
 import type { TrialState } from './trial.ts'
 
 /** An error that concerns one service of a request, which is identified by its position. */
@@ -27,7 +27,7 @@ export class DefinitionsError extends CairnError {
   }
 }
 
-interface TriedCandidate extends Candidate {
+interface TriedCandidate extends RolloutCandidate {
   readonly trial: TrialState
 }
 

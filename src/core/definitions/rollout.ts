@@ -77,7 +77,7 @@ export interface RolloutInput {
  */
 type Duty = 'pass' | 'pass_or_be_unhealthy' | 'none'
 
-export interface Candidate {
+export interface RolloutCandidate {
   readonly instance: Instance
   readonly duty: Duty
   /** The names that give the instance its duty. */
@@ -96,7 +96,7 @@ interface NamedGroup extends GainingGroup {
 }
 
 export interface Rollout {
-  readonly candidates: readonly Candidate[]
+  readonly candidates: readonly RolloutCandidate[]
   /** The selectors and shares of rule 3. */
   readonly groups: readonly NamedGroup[]
   /** The instances of the colours that are taken to be starting. */
@@ -139,7 +139,7 @@ export function needsTrial({ candidates, groups }: Rollout): boolean {
 }
 
 /** Returns true if the instance holds up the switch for as long as it has not passed its trial. */
-export function hasToPass({ duty, instance }: Candidate): boolean {
+export function hasToPass({ duty, instance }: RolloutCandidate): boolean {
   return duty === 'pass' || (duty === 'pass_or_be_unhealthy' && instance.healthy)
 }
 
@@ -217,9 +217,9 @@ class Duties {
     }
   }
 
-  listCandidates(): readonly Candidate[] {
+  listCandidates(): readonly RolloutCandidate[] {
     const { before, after, newKeys } = this.#versions
-    return after.instances.list.flatMap((instance): Candidate[] => {
+    return after.instances.list.flatMap((instance): RolloutCandidate[] => {
       const { key, enabled, healthy } = instance
       const { duty = 'none', labels = [] } = this.#byKey.get(key) ?? {}
       const hasUnsavedCheck = this.#keysWithUnsavedCheck.has(key)
@@ -252,12 +252,12 @@ export interface RolloutVerdict {
 
 export function judgeRollout(
   { candidates, groups }: Rollout,
-  outcomeOf: (candidate: Candidate) => TrialOutcome,
+  outcomeOf: (candidate: RolloutCandidate) => TrialOutcome,
 ): RolloutVerdict {
-  const passes = (candidate: Candidate): boolean =>
+  const passes = (candidate: RolloutCandidate): boolean =>
     ['passed', 'unchecked'].includes(outcomeOf(candidate))
   const provenKeys = keysOf(candidates.filter((it) => isProven(it, outcomeOf(it))))
-  const works = (candidate: Candidate): boolean =>
+  const works = (candidate: RolloutCandidate): boolean =>
     passes(candidate) && (candidate.instance.healthy || provenKeys.has(candidate.instance.key))
   const awaited = candidates
     .filter(hasToPass)
@@ -277,7 +277,7 @@ export function judgeRollout(
  * only where the saved check cannot say the same, because the instance is new or the check changes.
  * Without a check, a pending instance becomes healthy, but one that has failed does not.
  */
-function isProven(candidate: Candidate, outcome: TrialOutcome): boolean {
+function isProven(candidate: RolloutCandidate, outcome: TrialOutcome): boolean {
   const { instance, isNew, hasUnsavedCheck, check, duty } = candidate
   if (instance.down !== 'checks' || !(isNew || hasUnsavedCheck)) return false
   if (outcome !== 'unchecked') return outcome === 'passed'
@@ -285,6 +285,6 @@ function isProven(candidate: Candidate, outcome: TrialOutcome): boolean {
   return instance.pending === true && (check === undefined || duty === 'pass')
 }
 
-function keysOf(candidates: readonly Candidate[]): ReadonlySet<InstanceKey> {
+function keysOf(candidates: readonly RolloutCandidate[]): ReadonlySet<InstanceKey> {
   return new Set(candidates.map(({ instance }) => instance.key))
 }

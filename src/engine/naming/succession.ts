@@ -34,7 +34,7 @@ interface SuccessionDeps {
 }
 
 /** A registration that can be listed. One over HTTP has no connection, but a heartbeat's age. */
-interface Candidate {
+interface ListingCandidate {
   readonly values: Registration
   readonly connection?: ConnectionId
   readonly ageMs?: number
@@ -192,7 +192,7 @@ export class Succession {
     instance: Instance,
     acceptsUnusable: boolean,
     leaving: ConnectionId | undefined,
-  ): Candidate | undefined {
+  ): ListingCandidate | undefined {
     const { registrations, holders } = this.#deps
     const { key } = instance
     const isEligible = (id: ConnectionId): boolean => id !== leaving && holders.isActive(id)
@@ -214,7 +214,10 @@ export class Succession {
   }
 
   /** Returns an instance's waiting HTTP registration, unless that has expired. */
-  #httpCandidate(ref: ServiceRef, { key, httpRegistration }: Instance): Candidate | undefined {
+  #httpCandidate(
+    ref: ServiceRef,
+    { key, httpRegistration }: Instance,
+  ): ListingCandidate | undefined {
     if (httpRegistration === undefined) return undefined
     const { times, healthy } = httpRegistration
     const { state, ageMs } = this.#deps.health.judgeWaiting(ref, key, times)

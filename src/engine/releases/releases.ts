@@ -13,7 +13,7 @@
  * fails, is cancelled or loses its server therefore leaves nothing behind.
  */
 import { WaitingRoom } from './waiting-room.ts'
-import { judgeRollout, needsTrial, type Candidate } from '../../core/definitions/rollout.ts'
+import { judgeRollout, needsTrial, type RolloutCandidate } from '../../core/definitions/rollout.ts'
 import type { NameLabel } from '../../core/definitions/traffic-shift.ts'
 import type { TrialState } from '../../core/definitions/trial.ts'
 import { thresholdsOf } from '../../core/health/check.ts'
@@ -278,7 +278,7 @@ class Release<W extends Action, Outcome> {
   /** Returns one entry for each plan, in the same order. */
   #judgeTrials(): readonly ServiceTrials[] {
     return Array.from(this.#plans.values(), ({ forecast, rollout }) => {
-      const stateOf = (it: Candidate): TrialState => this.#trials.stateOf(forecast, it)
+      const stateOf = (it: RolloutCandidate): TrialState => this.#trials.stateOf(forecast, it)
       const verdict = judgeRollout(rollout, (candidate) => stateOf(candidate).outcome)
       const candidates = rollout.candidates.map((it) => ({ ...it, trial: stateOf(it) }))
       // A trial establishes no role, and so says nothing about the health of a database.
@@ -374,7 +374,7 @@ class Release<W extends Action, Outcome> {
   }
 }
 
-function fallOf(check: Candidate['check']): number {
+function fallOf(check: RolloutCandidate['check']): number {
   return check === undefined ? 0 : thresholdsOf(check).fall
 }
 

@@ -1,5 +1,5 @@
 /** Runs the trials of one release, and remembers their results for as long as the release lasts. */
-import { hasToPass, type Candidate } from '../../core/definitions/rollout.ts'
+import { hasToPass, type RolloutCandidate } from '../../core/definitions/rollout.ts'
 import {
   addTrialResult,
   uncheckedTrial,
@@ -40,7 +40,7 @@ interface Trial {
 
 interface DueTrial {
   readonly ref: ServiceRef
-  readonly candidate: Candidate
+  readonly candidate: RolloutCandidate
   readonly trial: Trial
 }
 
@@ -58,7 +58,7 @@ export class Trials {
     this.#deps = deps
   }
 
-  stateOf(forecast: Forecast, candidate: Candidate): TrialState {
+  stateOf(forecast: Forecast, candidate: RolloutCandidate): TrialState {
     const { check } = candidate
     if (check === undefined) return uncheckedTrial('')
     if (redirectsPassword(candidate, forecast)) return uncheckedTrial('needs_password')
@@ -167,7 +167,7 @@ export class Trials {
   }
 }
 
-function idOf(ref: ServiceRef, { instance }: Candidate): string {
+function idOf(ref: ServiceRef, { instance }: RolloutCandidate): string {
   return `${serviceId(ref)}\n${instance.key}`
 }
 
@@ -175,7 +175,7 @@ function idOf(ref: ServiceRef, { instance }: Candidate): string {
  * Returns true if a trial would send a stored password where the saved check does not send it, as
  * when the files change the check's port and omit its password. `CheckTests` has the same rule.
  */
-function redirectsPassword({ check, savedCheck }: Candidate, forecast: Forecast): boolean {
+function redirectsPassword({ check, savedCheck }: RolloutCandidate, forecast: Forecast): boolean {
   const password = passwordOf(check?.checker)
   if (password === '' || forecast.givenPasswords.includes(password)) return false
   return savedCheck?.port !== check?.port || passwordOf(savedCheck?.checker) !== password

@@ -5,7 +5,7 @@ import {
   judgeRollout,
   needsTrial,
   planRollout,
-  type Candidate,
+  type RolloutCandidate,
 } from '../../../src/core/definitions/rollout.ts'
 import type { TrialOutcome } from '../../../src/core/definitions/trial.ts'
 import { PENDING_HEALTH } from '../../../src/core/health/health-precedence.ts'
@@ -113,7 +113,7 @@ function judge(row: Row): string {
   }
   const rollout = plan(before, plan(atStart).startingKeys)
   if (!needsTrial(rollout)) return 'no trial'
-  const outcomeOf = (candidate: Candidate): TrialOutcome => {
+  const outcomeOf = (candidate: RolloutCandidate): TrialOutcome => {
     if (candidate.check === undefined) return 'unchecked'
     return failing.includes(letterOf(candidate.instance)) ? 'failed' : 'passed'
   }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { CommandContext } from '../../../../src/app/cli/command-types.ts'
 import { parseJob } from '../../../support/parse-job.ts'
 import { describeState } from '../../../../src/app/cli/services/instance-state.ts'
@@ -71,6 +71,18 @@ test('register says that a declared check does not run, and --use-check runs it'
     expect(await cairn(url, 'service show cart')).toMatch(/livez[^]*127\.0\.0\.2:9 .*pending/)
   })
   expect(checked).not.toContain('does not run')
+})
+
+test('an instance that is added without a check is not pending', async () => {
+  await using fixture = new HttpFixture()
+  fixture.members = []
+  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
+  // A pending state would end within moments, so only the write itself shows it every time.
+  const register = vi.spyOn(fixture.member.naming, 'register')
+  const printed = await cairn(url, 'instance add cart 127.0.0.2:9', { check: 'none' })
+  expect(printed).toContain('DNS name')
+  expect(printed).not.toContain('pending')
+  expect(register.mock.calls.map(([, spec]) => spec.pending)).toEqual([undefined])
 })
 
 test('the lists of instances note a check that does not run', async () => {

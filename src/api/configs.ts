@@ -69,6 +69,11 @@ export interface PromotionResponse {
 export interface PromotionPreviewResponse {
   /** True if promoting would revert a change that was published after the gray release began. */
   readonly isOvertaken: boolean
+  /** The config's revision, for the parameter `expected`. */
+  readonly revision: string
+  readonly about: ConfigAbout
+  /** The details that the config has after the promotion. */
+  readonly promotedAbout: ConfigAbout
   readonly gray: ConfigText
   readonly published: ConfigText | null
   /** The formal release when the gray release began. Null if there was none or it has expired. */
@@ -90,6 +95,10 @@ export interface ConfigRow extends ReleaseInfo {
   readonly id: string
   readonly group: string
   readonly name: string
+  /** The config's revision, for the parameter `expected`. */
+  readonly revision: string
+  /** Present if the config has no formal release. The row then describes a gray release. */
+  readonly isGrayOnly?: true | undefined
   readonly clients: number
   readonly hasTrial: boolean
   /** The tags of the config's tagged releases, sorted. */
@@ -111,21 +120,32 @@ export interface UnpackResponse {
     readonly name: string
     readonly about: ConfigResponse['about']
   })[]
-  /** Names of archive entries that are not configs, and of files that only the metadata has. */
+  /**
+   * Names of archive entries that are not configs or not UTF-8, and of files that only the metadata
+   * has.
+   */
   readonly others: readonly string[]
+}
+
+/** A config's details, which describe it and do not reach its clients. */
+export interface ConfigAbout {
+  readonly app: string
+  readonly labels: readonly string[]
+  readonly description: string
+  readonly use: string
+  readonly effect: string
+  readonly schema: string
 }
 
 export interface ConfigResponse {
   readonly group: string
   readonly name: string
-  readonly about: {
-    readonly app: string
-    readonly labels: readonly string[]
-    readonly description: string
-    readonly use: string
-    readonly effect: string
-    readonly schema: string
-  } | null
+  /**
+   * A digest of the formal release's content and format, and of `about`. It is empty if the config
+   * does not exist. Send it in the parameter `expected` to overwrite only what you have read.
+   */
+  readonly revision: string
+  readonly about: ConfigAbout | null
   readonly published: ConfigText | null
   readonly trial: (ConfigText & { readonly addresses: readonly string[] }) | null
   /** The tagged releases, sorted by tag. `GET config/tagged?tag=` returns one as a `ConfigText`. */
@@ -134,6 +154,17 @@ export interface ConfigResponse {
 export interface ConfigText extends ReleaseInfo {
   readonly content: string
   readonly encryptedDataKey: string
+  /** The details that the promotion of this gray release sets. */
+  readonly pendingAbout?:
+    | {
+        readonly app?: string
+        readonly labels?: readonly string[]
+        readonly description?: string
+        readonly use?: string
+        readonly effect?: string
+        readonly schema?: string
+      }
+    | undefined
 }
 
 export interface ConfigVersions {

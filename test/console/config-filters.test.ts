@@ -17,6 +17,7 @@ const ROW: ConfigRow = {
   at: '',
   by: null,
   message: '',
+  revision: '',
   clients: 0,
   hasTrial: false,
   tags: [],

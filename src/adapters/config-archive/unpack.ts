@@ -4,6 +4,7 @@ import {
   ARCHIVE_CONFIGS_MAX,
   type ExportedConfig,
   type ConfigArchiveContents,
+  type OnOtherCharset,
 } from '../../core/config/exported-config.ts'
 import { CONTENT_TYPES, parseLabels } from '../../core/nacos/parse-config.ts'
 import { CairnError } from '../../kernel/errors.ts'
@@ -35,7 +36,10 @@ const METADATA_BYTES_MAX = 24 * 2 ** 20
 type ConfigMetadata = Pick<ExportedConfig, 'app' | 'description' | 'type' | 'labels'>
 type Ref = Pick<ExportedConfig, 'group' | 'dataId'>
 
-export async function unpackConfigs(bytes: Uint8Array): Promise<ConfigArchiveContents> {
+export async function unpackConfigs(
+  bytes: Uint8Array,
+  onOtherCharset: OnOtherCharset = 'refuse',
+): Promise<ConfigArchiveContents> {
   const archive = await ZipArchive.open(bytes)
   const { names } = archive
   const root = findRootDirectory(names)
@@ -57,6 +61,7 @@ export async function unpackConfigs(bytes: Uint8Array): Promise<ConfigArchiveCon
   const contents = await archive.read(
     refs.map(({ entry }) => entry),
     CONFIG_BYTES_MAX,
+    onOtherCharset,
   )
   const used = new Set(metadataFiles.keys())
   const configs = refs.flatMap(({ entry, ref }): readonly ExportedConfig[] => {

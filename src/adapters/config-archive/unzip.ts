@@ -1,8 +1,13 @@
+import { isUtf8 } from 'node:buffer'
 import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { constants, crc32, gunzipSync } from 'node:zlib'
 import { fromBufferPromise, getFileNameLowLevel, type Entry, type ZipFile } from 'yauzl'
-import { ARCHIVE_BYTES_MAX, ARCHIVE_CONFIGS_MAX } from '../../core/config/exported-config.ts'
+import {
+  ARCHIVE_BYTES_MAX,
+  ARCHIVE_CONFIGS_MAX,
+  type OnOtherCharset,
+} from '../../core/config/exported-config.ts'
 import { isSqlDump, SQL_DUMP_ADVICE } from '../../core/config/sql-dump.ts'
 import { CairnError, invalid, errorMessage } from '../../kernel/errors.ts'
 
@@ -14,8 +19,6 @@ const ENTRIES_MAX = 3 * ARCHIVE_CONFIGS_MAX
 
 /** How much of a file is examined to recognize an SQL dump. It unpacks to at most about 2 MiB. */
 const SNIFF_BYTES = 2_048
-
-const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /**
  * A ZIP archive whose central directory has been read. A corrupt archive causes a client error
@@ -54,6 +57,7 @@ export class ZipArchive {
   async read(
     names: readonly string[],
     entryBytesMax: number,
+    onOtherCharset: OnOtherCharset = 'refuse',
   ): Promise<ReadonlyMap<string, string>> {
     let bytes = 0
     for (const name of names) {
@@ -67,8 +71,11 @@ export class ZipArchive {
     const texts = new Map<string, string>()
     for (const name of names) {
       const entry = this.#entries.get(name)
-      if (entry !== undefined)
-        texts.set(name, await withUnpackError(name, readEntry(this.#zip, entry)))
+      if (entry === undefined) continue
+      const content = await withUnpackError(name, readEntry(this.#zip, entry))
+      if (isUtf8(content)) texts.set(name, content.toString())
+      else if (onOtherCharset === 'refuse')
+        throw invalid(`${name} cannot be unpacked: it is not UTF-8, so convert it first`)
     }
     return texts
   }
@@ -97,11 +104,11 @@ async function readDirectory(zip: ZipFile): Promise<ReadonlyMap<string, Entry>> 
   return entries
 }
 
-async function readEntry(zip: ZipFile, entry: Entry): Promise<string> {
+async function readEntry(zip: ZipFile, entry: Entry): Promise<Buffer> {
   const stream: Readable = await zip.openReadStreamPromise(entry)
   const content = await buffer(stream)
   if (crc32(content) !== entry.crc32) throw new Error('the checksum does not match')
-  return UTF8.decode(content)
+  return content
 }
 
 async function withUnpackError<T>(subject: string, read: Promise<T>): Promise<T> {

@@ -4,7 +4,11 @@ import type { Readable } from 'node:stream'
 import type { BackupsResponse, SsoStartResponse } from '../../api/administration.ts'
 import type { CacheFlushResponse, ForwardingResponse } from '../../api/dns.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
-import type { ExportedConfig, ConfigArchiveContents } from '../../core/config/exported-config.ts'
+import type {
+  ExportedConfig,
+  ConfigArchiveContents,
+  OnOtherCharset,
+} from '../../core/config/exported-config.ts'
 import type { Explanation, ExplainQuery } from '../../core/dns/explain/explainer.ts'
 import type { ZoneState } from '../../core/dns/zone-file/diagnostics.ts'
 import type { ListedMember } from '../../core/nacos/encode-members.ts'
@@ -99,7 +103,7 @@ interface ConfigArchives {
   /** Packs configs into an archive. With `isLegacy`, uses the Nacos 1 format. */
   pack(configs: AsyncIterable<ExportedConfig>, isLegacy: boolean): Readable
   /** Unpacks an archive. Throws `invalid_argument` or `too_large` before doing expensive work. */
-  unpack(bytes: Uint8Array): Promise<ConfigArchiveContents>
+  unpack(bytes: Uint8Array, onOtherCharset?: OnOtherCharset): Promise<ConfigArchiveContents>
 }
 
 /** This member's view of the cluster. A standalone server is the only member. */

@@ -42,6 +42,12 @@ export interface ConfigArchiveContents {
   readonly others: readonly string[]
 }
 
+/**
+ * What to do with an archive's file that is not UTF-8. A preview skips and lists it. An import
+ * without a preview refuses the archive, because nobody would notice that a config is missing.
+ */
+export type OnOtherCharset = 'skip' | 'refuse'
+
 /** Policy for importing or cloning a config that already exists. */
 export type OnExisting = 'abort' | 'skip' | 'overwrite'
 

@@ -37,8 +37,13 @@ export function findGrayBase(
   )
   const base = firstChange === undefined ? formal : firstChange.before
   const isKnown = base === undefined || base.version < start
-  const hasChanged = !isKnown || base?.md5 !== formal?.md5
-  return { isOvertaken: hasChanged && formal?.md5 !== gray.md5, base: isKnown ? base : undefined }
+  const hasChanged = !isKnown || !isSameText(base, formal)
+  return { isOvertaken: hasChanged && !isSameText(formal, gray), base: isKnown ? base : undefined }
+}
+
+/** Returns true if two releases have the same content and the same format. */
+function isSameText(a: Release | undefined, b: Release | undefined): boolean {
+  return a?.md5 === b?.md5 && a?.type === b?.type
 }
 
 /**

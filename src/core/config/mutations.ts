@@ -1,6 +1,7 @@
 import type { Millis } from '../../kernel/brand.ts'
 import type { BridgeName } from '../registry/ids.ts'
 import type { ImportMode } from '../registry/import-mode.ts'
+import { deferDetails, promotedDetails } from './details.ts'
 import type { VersionId } from './ids.ts'
 import {
   channelToRemove,
@@ -32,6 +33,11 @@ export interface ConfigPublication {
   readonly details: Partial<Omit<ConfigDetails, 'app' | 'labels'>>
   readonly app: string | undefined
   readonly labels: readonly string[] | undefined
+  /**
+   * Set if the details of a gray release apply when it is promoted. Otherwise they are ignored,
+   * unless the release creates the config.
+   */
+  readonly promotesDetails?: boolean
   /** The MD5 that the current release must have (compare-and-swap). Undefined skips the check. */
   readonly expectedMd5: string | undefined
   /** Reason for the change, shown in the config's history. */
@@ -58,12 +64,11 @@ export interface Promotion extends Pick<ConfigPublication, 'expectedMd5' | 'mess
   readonly merged?: { readonly content: string; readonly type: string }
 }
 
-/** Returns the publication that carries out a promotion. The config keeps its metadata. */
+/** Returns the publication that carries out a promotion. */
 export function promotedPublication(
   gray: { readonly config: Config; readonly release: Release; readonly content: string },
   { channel, expectedMd5, message, merged }: Promotion,
 ): ConfigPublication {
-  const { description, use, effect, schema } = gray.config
   const { type, encryptedDataKey, version } = gray.release
   return {
     channel: FORMAL,
@@ -71,7 +76,7 @@ export function promotedPublication(
     content: merged?.content ?? gray.content,
     type: merged?.type || type,
     encryptedDataKey,
-    details: { description, use, effect, schema },
+    details: {},
     app: undefined,
     labels: undefined,
     // The check for an overtaken release holds only for the formal release that it saw.
@@ -123,6 +128,7 @@ export function publishRelease(
     encryptedDataKey,
     ...(wasEncrypted && encryptedDataKey === '' && { hasLostEncryption: true }),
     ...(input.importMode !== undefined && { isImported: true }),
+    ...pendingDetailsOf(current, input),
   }
   const base = current ?? newConfig(ref, meta)
   const isDescribed = channel.kind === 'formal' || current === undefined
@@ -223,11 +229,25 @@ function newConfig(ref: ConfigRef, { id, number, at, author }: VersionMeta): Con
 }
 
 function withDetails(config: Config, publication: ConfigPublication): Config {
-  // The first formal release inherits nothing from a gray release, unless it promotes that release.
-  const inherits = config.formal !== undefined || publication.promotes !== undefined
-  const inherited = inherits ? config : { app: '', labels: [] }
-  const { details, app = inherited.app, labels = inherited.labels, copiedFrom } = publication
+  const { details, promotes, copiedFrom } = publication
+  if (promotes !== undefined) {
+    const pending = releaseOf(config, promotes.channel)?.pendingDetails
+    return { ...config, ...promotedDetails(config, pending), copiedFrom }
+  }
+  // The first formal release inherits nothing from a gray release that it does not promote.
+  const inherited = config.formal === undefined ? { app: '', labels: [] } : config
+  const { app = inherited.app, labels = inherited.labels } = publication
   return { ...config, ...details, app, labels, copiedFrom }
+}
+
+/** Returns the details that a gray release of an existing config keeps for its promotion. */
+function pendingDetailsOf(
+  config: Config | undefined,
+  publication: ConfigPublication,
+): Pick<Release, 'pendingDetails'> {
+  const { channel, promotesDetails } = publication
+  if (config === undefined || channel.kind === 'formal' || promotesDetails !== true) return {}
+  return { pendingDetails: deferDetails(config, withDetails(config, publication)) }
 }
 
 function withRelease(

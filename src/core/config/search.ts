@@ -1,10 +1,12 @@
 import { matchesGlob, type Glob } from '../../kernel/glob.ts'
 import type { VersionId } from './ids.ts'
-import type { Config } from './state.ts'
+import { listedReleaseOf, type Config } from './state.ts'
 
 /** Filters for a config search. An undefined or empty field matches everything. */
 export interface ConfigCriteria {
   readonly ids?: ReadonlySet<VersionId>
+  /** Set to also find configs that have only gray releases, which Nacos' searches omit. */
+  readonly includesGrayOnly?: boolean
   readonly dataId: Glob | undefined
   readonly group: Glob | undefined
   readonly app: Glob | undefined
@@ -35,14 +37,15 @@ export const ALL_CONFIGS: ConfigCriteria = {
 
 export function matchesCriteria(config: Config, criteria: ConfigCriteria): boolean {
   const { ids, dataId, group, app, keyword, labels, types } = criteria
-  const { formal, ref } = config
+  const { ref } = config
+  const release = criteria.includesGrayOnly === true ? listedReleaseOf(config) : config.formal
   return (
-    formal !== undefined &&
+    release !== undefined &&
     (ids === undefined || ids.has(config.id)) &&
     matchesGlob(ref.dataId, dataId) &&
     matchesGlob(ref.group, group) &&
     matchesGlob(config.app, app) &&
-    (types.length === 0 || types.includes(formal.type)) &&
+    (types.length === 0 || types.includes(release.type)) &&
     (labels.length === 0 ||
       labels.some((glob) => config.labels.some((label) => matchesGlob(label, glob)))) &&
     (keyword === undefined || matchesKeyword(config, keyword))

@@ -45,6 +45,18 @@ export interface Release {
    * config's attributes since. Absent for any other release.
    */
   readonly isImported?: boolean
+  /** Set on a beta or tagged release whose promotion also changes the config's details. */
+  readonly pendingDetails?: PendingDetails | undefined
+}
+
+/**
+ * The details that a promotion changes, as in a rollback that is first tried on some clients. Both
+ * objects have the same fields.
+ */
+export interface PendingDetails {
+  /** The values when the gray release was published. A field that differs later is left alone. */
+  readonly before: Partial<ConfigDetails>
+  readonly after: Partial<ConfigDetails>
 }
 
 /** A release that only the listed client addresses receive. */
@@ -161,6 +173,11 @@ export function releaseOf(
 ): Release | undefined {
   if (channel.kind === 'tag') return config?.tagged.get(channel.tag)
   return channel.kind === 'beta' ? config?.beta : config?.formal
+}
+
+/** Returns the release that stands for a config in a list: the formal one, or else a gray one. */
+export function listedReleaseOf({ formal, beta, tagged }: Config): Release | undefined {
+  return formal ?? beta ?? tagged.values().next().value
 }
 
 /**

@@ -4,6 +4,7 @@ import type { StoreEntry } from '../store/events.ts'
 import type { EntryChange } from '../store/write.ts'
 import { parseBridgeName, parseNamespaceId } from '../registry/ids.ts'
 import { asObject, requireNumber, parseRecordJson, asString, asStrings } from '../../kernel/json.ts'
+import { DETAIL_FIELDS } from './details.ts'
 import type { ConfigMutation } from './mutations.ts'
 import { parseConfigGroup, parseDataId, readVersionId, versionId, formatVersionId } from './ids.ts'
 import {
@@ -19,7 +20,9 @@ import type {
   BetaRelease,
   ReleaseChannel,
   Config,
+  ConfigDetails,
   ConfigRef,
+  PendingDetails,
   Release,
   ConfigHistoryEntry,
 } from './state.ts'
@@ -166,7 +169,23 @@ function readRelease(value: unknown): Release | undefined {
     number: requireNumber(number ?? 0),
     by: asString(by),
     message: asString(message),
+    ...(json['pendingDetails'] !== undefined && {
+      pendingDetails: readPendingDetails(json['pendingDetails']),
+    }),
   }
+}
+
+function readPendingDetails(value: unknown): PendingDetails {
+  const { before, after } = asObject(value)
+  return { before: readSomeDetails(before), after: readSomeDetails(after) }
+}
+
+function readSomeDetails(value: unknown): Partial<ConfigDetails> {
+  const json = asObject(value)
+  const fields = DETAIL_FIELDS.filter((field) => field in json)
+  return Object.fromEntries(
+    fields.map((field) => [field, (field === 'labels' ? asStrings : asString)(json[field])]),
+  )
 }
 
 function readBeta(value: unknown): BetaRelease | undefined {

@@ -119,6 +119,7 @@ type ConfigParam =
   | 'schema'
   | 'changeMessage'
   | 'encryptedDataKey'
+  | 'promoteDetails'
   | 'beta'
   | 'Listening-Configs'
   | 'srcUser'
@@ -394,6 +395,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   schema: 65_536,
   changeMessage: DETAIL,
   encryptedDataKey: DETAIL,
+  promoteDetails: SHORT,
   beta: SHORT,
   'Listening-Configs': BY_SETTING,
   srcUser: 256,

@@ -175,6 +175,8 @@ function detailsBytesOf(config: Config | undefined): number {
   for (const release of [formal, beta, ...tagged.values()]) {
     if (release === undefined) continue
     length += release.encryptedDataKey.length + release.by.length + release.message.length
+    if (release.pendingDetails !== undefined)
+      length += JSON.stringify(release.pendingDetails).length
   }
   const addresses = beta?.addresses ?? []
   for (const address of addresses) length += address.length

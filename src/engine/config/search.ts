@@ -5,7 +5,7 @@ import {
   type PageQuery,
 } from '../../core/config/search.ts'
 import { matchesGlob, type Glob } from '../../kernel/glob.ts'
-import type { Config } from '../../core/config/state.ts'
+import { listedReleaseOf, type Config } from '../../core/config/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import type { ScanQueue } from '../time/scan-queue.ts'
@@ -85,8 +85,8 @@ async function filterByContent(
   return matches
 }
 
-function searchedBytesOf({ formal }: Config): number {
-  return (formal?.bytes ?? 0) + ENTRY_BYTES
+function searchedBytesOf(config: Config): number {
+  return (listedReleaseOf(config)?.bytes ?? 0) + ENTRY_BYTES
 }
 
 function searchLimitError(max: number): CairnError {

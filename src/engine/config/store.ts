@@ -31,6 +31,7 @@ import type { ConfigCriteria, ResultPage, PageQuery } from '../../core/config/se
 import {
   channelFor,
   FORMAL,
+  listedReleaseOf,
   releaseOf,
   versionAfter,
   type Author,
@@ -104,6 +105,8 @@ export interface ServedConfig {
 }
 
 type WriteGrant = Grant<WriteConfig | WriteConfigs | CopyConfigs | RemoveConfigs>
+/** Runs inside a write, and throws if the config is not what the caller expects. */
+export type ConfigCheck = (current: Config | undefined) => void
 type PublishResult = MaybePromise<'published' | 'stale'>
 type RemoveResult = MaybePromise<'removed' | 'not_found'>
 
@@ -173,8 +176,10 @@ export class ConfigStore {
     this.#searchDeps = {
       scans: new ScanQueue(clock),
       bytesMax: limits.searchedBytes,
-      contentOf: ({ ref, formal }) =>
-        formal && this.#cache.peek(contentKey(configPath(ref), formal.version)),
+      contentOf: (config) => {
+        const release = listedReleaseOf(config)
+        return release && this.#cache.peek(contentKey(configPath(config.ref), release.version))
+      },
     }
     // Apply contents first, because notified clients fetch them immediately.
     const texts = { read: (change: EntryChange) => change, prefix: CONFIG_CONTENT_PREFIX }
@@ -314,8 +319,9 @@ export class ConfigStore {
     grant: Grant<WriteConfig>,
     publication: ConfigPublication,
     reportedUser: string,
+    check?: ConfigCheck,
   ): PublishResult {
-    return this.#publish(grant, grant.action.config, publication, reportedUser)
+    return this.#publish(grant, grant.action.config, publication, reportedUser, check)
   }
 
   /**
@@ -327,6 +333,7 @@ export class ConfigStore {
     grant: Grant<WriteConfig>,
     promotion: Promotion,
     reportedUser: string,
+    check?: ConfigCheck,
   ): Promise<Pick<Release, 'md5'> | 'stale' | 'overtaken' | 'not_found'> {
     await this.sync(grant)
     const read = (): MaybePromise<ServedConfig | undefined> => {
@@ -339,7 +346,7 @@ export class ConfigStore {
     const history = promotion.isForced ? undefined : await this.#history(grant.action.config)
     if (history && findGrayBase(gray.config, gray.channel, history).isOvertaken) return 'overtaken'
     const publication = promotedPublication(gray, promotion)
-    const outcome = await this.publish(grant, publication, reportedUser)
+    const outcome = await this.publish(grant, publication, reportedUser, check)
     return outcome === 'stale' ? outcome : { md5: md5(publication.content) }
   }
 
@@ -398,6 +405,7 @@ export class ConfigStore {
     ref: ConfigRef,
     publication: ConfigPublication,
     reportedUser: string,
+    check?: ConfigCheck,
   ): PublishResult {
     const author = grant.authorOf(reportedUser)
     const bytes = utf8Length(publication.content)
@@ -407,6 +415,7 @@ export class ConfigStore {
     const decide = (last: number): Decision<'published' | 'stale'> => {
       version = undefined
       const existing = this.#configs.get(configPath(ref))
+      check?.(existing)
       const formalMd5 = publication.channel.kind === 'formal' ? sums.md5 : undefined
       if (checkMirroredWrite(existing, this.#deps.sources, publication.copiedFrom, formalMd5))
         return UNCHANGED
@@ -455,8 +464,9 @@ export class ConfigStore {
     channel: ReleaseChannel,
     reportedUser: string,
     bridge?: BridgeName,
+    check?: ConfigCheck,
   ): RemoveResult {
-    return this.#remove(grant, grant.action.config, channel, reportedUser, bridge)
+    return this.#remove(grant, grant.action.config, channel, reportedUser, { bridge, check })
   }
 
   #remove(
@@ -464,12 +474,13 @@ export class ConfigStore {
     ref: ConfigRef,
     channel: ReleaseChannel,
     reportedUser: string,
-    bridge?: BridgeName,
+    { bridge, check }: { bridge?: BridgeName | undefined; check?: ConfigCheck | undefined } = {},
   ): RemoveResult {
     const author = grant.authorOf(reportedUser)
     const path = configPath(ref)
     const decide = (last: number): Decision<'removed' | 'not_found'> => {
       const existing = this.#configs.get(path)
+      check?.(existing)
       checkMirroredWrite(existing, this.#deps.sources, bridge)
       const step =
         existing && removeRelease(existing, channel, this.#newVersion(author, existing, last))

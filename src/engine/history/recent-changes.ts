@@ -1,7 +1,7 @@
 import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { FieldEdit } from '../../core/history/change-types.ts'
-import { editsOf, limitEdits } from '../../core/history/field-edits.ts'
+import { editsOf } from '../../core/history/field-edits.ts'
 import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -17,6 +17,7 @@ import { authorOf, type StoreClient } from '../store/store-client.ts'
 import type { EngineClock } from '../ports.ts'
 import { entryKeyOf } from '../registry/registry-entries.ts'
 import { ChangeRing } from './change-ring.ts'
+import { describeConfigChange } from './config-edits.ts'
 import {
   altersChecks,
   altersState,
@@ -40,7 +41,6 @@ export interface RecentChangesQuery {
 }
 
 const ROLES_EDIT = [{ field: 'roles', from: '', to: '' }]
-const GRAY_EDIT = [{ field: 'gray', from: '', to: '' }]
 
 interface EventDetails {
   readonly by?: string | undefined
@@ -186,16 +186,14 @@ export class RecentChangeLog {
   }
 
   #onConfigChange(ref: ConfigRef, config: Config | undefined, before: Config | undefined): void {
-    if (!this.#hasStarted || !hasChanged(config, before)) return
+    const change = this.#hasStarted ? describeConfigChange(before, config) : undefined
+    if (change === undefined) return
     const { namespace, group, dataId: name } = ref
-    const action = config === undefined ? 'deleted' : 'published'
     const writer = authorOf(this.#deps.durable.contextFor(CONFIG_PREFIX + configPath(ref)))
     // The config may have been written through another member.
-    const by = writer ?? (config?.formal?.by || undefined)
-    const version = versionsOf(config ?? before)
-    const edits =
-      config?.formal?.version === before?.formal?.version ? GRAY_EDIT : releaseEdits(config, before)
-    this.#addEvent('config', action, { namespace, group, name }, { by, version, edits })
+    const by = writer ?? change.by
+    const details = { by, version: versionsOf(config ?? before), edits: change.edits }
+    this.#addEvent('config', change.what, { namespace, group, name }, details)
   }
 
   #addEvent(
@@ -255,30 +253,8 @@ function bridgeOf(change: AppliedChange, { copiedFrom }: Instance): string | und
   return isRequested && copiedFrom !== undefined ? `bridge ${copiedFrom}` : undefined
 }
 
-/**
- * Returns whether any release of a config has a different version than in `before`. The check is
- * needed because the store sends unchanged configs again when it resynchronizes.
- */
-function hasChanged(config: Config | undefined, before: Config | undefined): boolean {
-  return versionsOf(config) !== versionsOf(before)
-}
-
 function versionsOf(config: Config | undefined): string {
   if (config === undefined) return ''
   const releases = [config.formal, config.beta, ...config.tagged.values()]
   return releases.map((release) => release?.version).join()
-}
-
-/** Describes a new formal release by its version numbers and its change message. */
-function releaseEdits(
-  config: Config | undefined,
-  before: Config | undefined,
-): readonly FieldEdit[] | undefined {
-  if (config?.formal === undefined) return undefined
-  const { number, message } = config.formal
-  const version = { field: 'version', from: `${before?.formal?.number || ''}`, to: `${number}` }
-  return limitEdits([
-    version,
-    ...(message === '' ? [] : [{ field: 'note', from: '', to: message }]),
-  ])
 }

@@ -17,7 +17,7 @@ test('changing config metadata creates no new version', async () => {
   const { versions } = await fixture.json(`GET /cairn/v1/config/versions?${APP}`)
   expect(versions).toHaveLength(1)
   const { changes } = await fixture.json('GET /cairn/v1/changes')
-  expect(changes).toHaveLength(1)
+  expect(changes).toMatchObject([{ what: 'changed' }, { what: 'changed' }, { what: 'published' }])
 })
 
 test('changing the metadata of a missing config returns 404', async () => {

@@ -1,7 +1,10 @@
 import { typeFromExtension } from '../../../core/config/content-type.ts'
+import { detailsOf } from '../../../core/config/details.ts'
+import { revisionOf } from '../../../core/config/revision.ts'
 import { ALL_CONFIGS, findMatchingLine, type ContentLine } from '../../../core/config/search.ts'
 import {
   channelName,
+  listedReleaseOf,
   type ReleaseChannel,
   type Config,
   type Release,
@@ -75,6 +78,7 @@ function listConfigs({ configs, clock }: HttpDeps): AnyEndpoint {
       namespace: parseNamespaceId(optionalParam(params, 'namespaceId')),
       criteria: {
         ...ALL_CONFIGS,
+        includesGrayOnly: true,
         dataId: parseFilter(optionalParam(params, 'search')),
         keyword: parseFilter(optionalParam(params, 'keyword').toLowerCase()),
         app: parseGlob(optionalParam(params, 'appName')),
@@ -123,17 +127,20 @@ function configRowToJson(
   match: ContentLine | undefined,
 ): ConfigRow {
   const { id, ref, beta, formal, description, app, labels } = config
-  assert(formal !== undefined, 'a search finds only configs with a formal release')
+  const release = listedReleaseOf(config)
+  assert(release !== undefined, 'a config has at least one release')
   return exactly({
     // Nacos' batch routes for configs need this ID.
     id: String(id),
     group: ref.group,
     name: ref.dataId,
-    ...releaseToJson(formal),
+    ...releaseToJson(release),
+    revision: revisionOf(config),
+    isGrayOnly: formal === undefined ? true : undefined,
     clients,
     hasTrial: beta !== undefined,
     tags: [...config.tagged.keys()].toSorted(),
-    isEncrypted: formal.encryptedDataKey !== '',
+    isEncrypted: release.encryptedDataKey !== '',
     description: description || undefined,
     app: app || undefined,
     labels: labels.length === 0 ? undefined : labels,
@@ -170,7 +177,9 @@ function getConfig({ configs }: HttpDeps): AnyEndpoint {
       return jsonReply({
         group: ref.group,
         name: ref.dataId,
-        about: detailsToJson(config),
+        // The release may have been replaced while its content was read.
+        revision: revisionOf(config && { ...config, formal: formal?.release }),
+        about: config === undefined ? null : detailsOf(config),
         published: formal === undefined ? null : contentToJson(formal),
         trial: beta === undefined ? null : { ...contentToJson(beta), addresses },
         tagged: tagged.map(taggedToJson),
@@ -237,19 +246,13 @@ export function missingRelease(channel: ReleaseChannel): CairnError {
   return new CairnError('not_found', `the config has no ${release}`, { reason: 'no_gray_release' })
 }
 
-/** Serializes a config's descriptive fields. Returns null if the config does not exist. */
-function detailsToJson(config: Config | undefined): ConfigResponse['about'] {
-  if (config === undefined) return null
-  const { app, labels, description, use, effect, schema } = config
-  return { app, labels, description, use, effect, schema }
-}
-
 export function contentToJson({
   release,
   content,
 }: Pick<ServedConfig, 'release' | 'content'>): ConfigText {
-  const { encryptedDataKey } = release
-  return exactly({ ...releaseToJson(release), encryptedDataKey, content })
+  const { encryptedDataKey, pendingDetails } = release
+  const pendingAbout = pendingDetails?.after
+  return exactly({ ...releaseToJson(release), encryptedDataKey, content, pendingAbout })
 }
 
 function listVersions({ configs }: HttpDeps): AnyEndpoint {

@@ -1,5 +1,7 @@
+import { detailsOf, promotedDetails } from '../../../core/config/details.ts'
 import { findGrayBase } from '../../../core/config/gray-base.ts'
 import type { Promotion } from '../../../core/config/mutations.ts'
+import { revisionOf } from '../../../core/config/revision.ts'
 import { FORMAL } from '../../../core/config/state.ts'
 import { booleanParam, optionalParam, requiredParam } from '../../../core/nacos/params.ts'
 import {
@@ -13,6 +15,7 @@ import {
 import type { ConfigStore } from '../../../engine/config/store.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { readsConfig, writesConfig } from '../auth-actions.ts'
+import { parseConfigPrecondition } from '../config-precondition.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint, type RouteReply } from '../endpoint.ts'
 import { contentToJson, missingRelease } from './configs.ts'
@@ -42,6 +45,9 @@ function previewEndpoint({ configs }: HttpDeps): AnyEndpoint {
       const content = base && (await configs.contentOf(grant, base))
       return jsonReply({
         isOvertaken,
+        revision: revisionOf(config),
+        about: detailsOf(config),
+        promotedAbout: promotedDetails(config, gray.release.pendingDetails),
         gray: contentToJson(gray),
         published: formal === undefined ? null : contentToJson(formal),
         base: base && content !== undefined ? contentToJson({ release: base, content }) : null,
@@ -60,10 +66,11 @@ function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
         isForced: booleanParam(request.params, 'force', false),
       },
       author: parseAuthor(request.params),
+      check: parseConfigPrecondition(request.params, FORMAL),
     }),
     access: writesConfig,
-    handle: async ({ promotion, author }, grant) =>
-      toReply(await configs.promote(grant, promotion, author), promotion),
+    handle: async ({ promotion, author, check }, grant) =>
+      toReply(await configs.promote(grant, promotion, author, check), promotion),
   })
 }
 
@@ -82,13 +89,14 @@ function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
         config,
         promotion: { ...promotion, merged, isForced: true },
         author: parseAuthor(params),
+        check: parseConfigPrecondition(params, FORMAL),
       }
     },
     access: writesConfig,
-    async handle({ promotion, author }, grant) {
+    async handle({ promotion, author, check }, grant) {
       if (promotion.expectedMd5 === undefined) throw invalid('the header casMd5 is required')
       if (promotion.merged.content.trim() === '') throw invalid('a config cannot be empty')
-      return toReply(await configs.promote(grant, promotion, author), promotion)
+      return toReply(await configs.promote(grant, promotion, author, check), promotion)
     },
   })
 }

@@ -42,7 +42,7 @@ function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
         )
       const lock = ArchiveLock.acquire()
       try {
-        const body = Readable.from(jsonChunks(await archives.unpack(file)))
+        const body = Readable.from(jsonChunks(await archives.unpack(file, 'skip')))
         return { ...rawJsonReply(''), body: lock.holdUntilClosed(body, clock) }
       } catch (error) {
         lock[Symbol.dispose]()

@@ -1,4 +1,5 @@
 import { BETA } from '../../../core/config/state.ts'
+import { booleanParam } from '../../../core/nacos/params.ts'
 import {
   parseAuthor,
   parseChannel,
@@ -12,6 +13,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 import { endpoint, mapMaybePromise, type AnyEndpoint } from '../endpoint.ts'
 import { writesConfig } from '../auth-actions.ts'
 import type { ConfigApiVersion } from './api-version.ts'
+import { parseConfigPrecondition } from '../config-precondition.ts'
 
 export function publishConfigEndpoint(
   configs: ConfigStore,
@@ -29,18 +31,18 @@ export function publishConfigEndpoint(
         casMd5: request.header('casmd5'),
         isNew: request.header('if-none-match') === '*',
       }
-      return {
-        config: parseConfigRef(params, dialect),
-        publication: {
-          ...parsePublication(params, headers, dialect),
-          importMode: parseImportMode(params),
-        },
-        author: parseAuthor(params),
+      const config = parseConfigRef(params, dialect)
+      const publication = {
+        ...parsePublication(params, headers, dialect),
+        importMode: parseImportMode(params),
+        promotesDetails: booleanParam(params, 'promoteDetails', false),
       }
+      const check = parseConfigPrecondition(params, publication.channel)
+      return { config, publication, author: parseAuthor(params), check }
     },
     access: writesConfig,
-    handle: ({ publication, author }, grant) =>
-      mapMaybePromise(configs.publish(grant, publication, author), (outcome) => {
+    handle: ({ publication, author, check }, grant) =>
+      mapMaybePromise(configs.publish(grant, publication, author, check), (outcome) => {
         return outcome === 'stale' ? casFailure : wrap('true')
       }),
   })
@@ -83,13 +85,14 @@ export function removeConfigEndpoint(
   const done = isBeta ? report('stop beta ok', 'true') : wrap('true')
   return endpoint({
     route: `DELETE ${path}`,
-    parse: (request) => ({
-      config: parseConfigRef(request.params, dialect),
-      channel: isBeta ? BETA : parseChannel(request.params),
-      author: parseAuthor(request.params),
-    }),
+    parse({ params }) {
+      const config = parseConfigRef(params, dialect)
+      const channel = isBeta ? BETA : parseChannel(params)
+      const check = parseConfigPrecondition(params, channel)
+      return { config, channel, author: parseAuthor(params), check }
+    },
     access: writesConfig,
-    handle: ({ channel, author }, grant) =>
-      mapMaybePromise(configs.remove(grant, channel, author), () => done),
+    handle: ({ channel, author, check }, grant) =>
+      mapMaybePromise(configs.remove(grant, channel, author, undefined, check), () => done),
   })
 }

@@ -32,7 +32,14 @@ test('the config list shows the author, time and message of the last change', as
   const { count, configs } = await fixture.json('GET /cairn/v1/configs?search=app')
   expect([count, configs]).toEqual([
     1,
-    [{ ...row, md5: expect.any(String) as string, at: expect.any(String) as string }],
+    [
+      {
+        ...row,
+        revision: expect.any(String) as string,
+        md5: expect.any(String) as string,
+        at: expect.any(String) as string,
+      },
+    ],
   ])
   expect(await fixture.json('GET /cairn/v1/configs?text=a:&limit=0')).toEqual({
     count: 1,
@@ -67,7 +74,14 @@ test('version numbers continue after a deletion, and each version can be read', 
 
 test('a config is returned with its metadata and its beta release', async () => {
   await using fixture = new HttpFixture()
-  const none = { group: 'shop', name: 'app.yaml', about: null, published: null, trial: null }
+  const none = {
+    group: 'shop',
+    name: 'app.yaml',
+    revision: '',
+    about: null,
+    published: null,
+    trial: null,
+  }
   expect(await fixture.json(`GET /cairn/v1/config?${APP}`)).toEqual({ ...none, tagged: [] })
   await publish(fixture, 'a: 1', '&desc=d&use=u&effect=e&schema=s&configTags=x,y&appName=z')
   await fixture.request(`POST ${CONFIG}`, `${APP}&type=yaml&content=a: 2`, { betaips: '10.0.0.7' })

@@ -75,19 +75,20 @@ test('the AI routes of Nacos report that they are not supported', async () => {
   }
 })
 
-test('changes that affect only gray releases are marked', async () => {
+test('changes tell the start of a gray release from its end', async () => {
   await using fixture = new HttpFixture()
   await fixture.text(PUBLISH, `${APP}&content=old`)
   await fixture.text(PUBLISH, `${APP}&content=red&tag=red`)
   await fixture.text(`DELETE /nacos/v3/admin/cs/config?${APP}&tag=red`)
-  const gray = [{ field: 'gray', from: '', to: '' }]
+  const started = [{ field: 'gray.tag.red', from: '', to: '2' }]
+  const stopped = [{ field: 'gray.tag.red', from: '2', to: '' }]
   for (const route of ['changes', 'history']) {
     const { changes } = await fixture.json(`GET /cairn/v1/${route}`)
     const configs = asObjects(changes).filter(({ subject }) => subject === 'config')
     expect(
       configs.map(({ edits }) => edits),
       route,
-    ).toEqual([gray, gray, [{ field: 'version', from: '', to: '1' }]])
+    ).toEqual([stopped, started, [{ field: 'version', from: '', to: '1' }]])
   }
 })
 

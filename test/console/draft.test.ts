@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest'
 import {
+  collisionsOf,
   rebase,
   reconcileDraft,
   type DraftBase,
   type ConfigDraft,
 } from '../../src/console/pages/config-detail/draft.ts'
+import { NO_DETAILS } from '../../src/console/pages/config-list/attributes.ts'
 
 const BASE: DraftBase = {
   number: 1,
@@ -45,4 +47,30 @@ test('a draft saved by an older version uses the published key', () => {
   expect(reconcileDraft({ ...DRAFT, base, content: 'two', type: 'yaml' }, NOW)).toEqual({
     kind: 'published',
   })
+})
+
+test("a colleague's format or details replace the draft's only where it has left them alone", () => {
+  const about = { ...NO_DETAILS, description: 'old' }
+  const draft = { ...DRAFT, base: { ...BASE, revision: '1', about } }
+  const reformatted = { ...draft.base, revision: '2', type: 'yaml' }
+  expect(reconcileDraft(draft, reformatted)).toMatchObject({
+    kind: 'merged',
+    draft: { type: 'yaml', collisions: undefined },
+  })
+  expect(rebase({ ...draft, type: 'json' }, reformatted).collisions).toEqual(['type'])
+
+  const described = { ...draft.base, revision: '2', about: { ...about, description: 'new' } }
+  expect(reconcileDraft(draft, described)).toMatchObject({
+    kind: 'described',
+    draft: { collisions: undefined },
+  })
+  expect(collisionsOf(rebase({ ...draft, restored: about }, described))).toEqual([
+    { name: 'description', before: 'new', after: 'old' },
+  ])
+})
+
+test('a draft that creates a config keeps its format when somebody else is first', () => {
+  const base = { number: null, md5: '', content: '', type: 'text', about: null }
+  const rebased = rebase({ ...DRAFT, base }, { ...NOW, about: NO_DETAILS })
+  expect(rebased).toMatchObject({ type: 'text', collisions: ['type'] })
 })

@@ -14,6 +14,7 @@ function row(name: string, md5: string, isEncrypted = false): ConfigRow {
     group: 'G',
     name,
     md5,
+    revision: md5,
     clients: 0,
     hasTrial: false,
     tags: [],
@@ -39,7 +40,7 @@ test('differing encrypted configs are marked as not comparable', () => {
 })
 
 test('only an archive with cipher- configs needs a warning', () => {
-  const plain = { group: 'G', name: 'db', md5: '' }
+  const plain = { group: 'G', name: 'db', md5: '', type: 'text' }
   const offers = [plain, { ...plain, name: 'cipher-aes-db' }]
   expect(hasCipherConfigs({ isArchive: true, offers })).toBe(true)
   expect(hasCipherConfigs({ isArchive: true, offers: [plain] })).toBe(false)

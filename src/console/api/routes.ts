@@ -14,7 +14,7 @@ export interface NacosNamespace {
 type NacosWrite =
   | `${'POST' | 'PUT' | 'DELETE'} /nacos/v3/admin/core/namespace`
   | 'POST /nacos/v3/admin/cs/config'
-  | `DELETE /nacos/v3/admin/cs/config${'' | '/batch' | '/beta'}`
+  | `DELETE /nacos/v3/admin/cs/config${'' | '/beta'}`
 
 /** The response of each route that the console can call. */
 export interface Responses extends ApiResponses, SignInResponses, Record<NacosWrite, unknown> {

@@ -82,7 +82,8 @@ export function ChangeSentence({ change, isNamed }: { change: ChangeRow; isNamed
   const page = subject === 'config' ? 'configs' : 'services'
   return (
     <>
-      <a href={linkTo([page, group, name], { namespace })}>{name}</a> {text}
+      <a href={linkTo([page, group, name], { namespace })}>{name}</a>{' '}
+      {group !== 'DEFAULT_GROUP' && <span class="tag long">{group}</span>} {text}
     </>
   )
 }
@@ -97,6 +98,7 @@ function Release(change: ChangeJson) {
   const { namespace, group, name, edits } = change
   const { from = '', to = '' } = releaseOf(change) ?? {}
   const note = edits?.find(({ field }) => field === 'note')?.to
+  const others = edits?.filter(({ field }) => field !== 'version' && field !== 'note') ?? []
   const version = feedTexts().version(to)
   const diff = linkTo(['configs', group, name, 'history'], { namespace, from, to })
   return (
@@ -110,13 +112,14 @@ function Release(change: ChangeJson) {
         </a>
       )}{' '}
       {note !== undefined && <q>{note}</q>}
+      {others.length > 0 && ` (${describeEdits(others)})`}
     </>
   )
 }
 
 function describeChange({ subject, what, instance, count, edits, also }: ChangeRow): string {
   if (also !== undefined) return instanceTexts()[what](count, instance) + feedTexts().also[also]
-  // A change of a gray release has the same type as a formal release.
+  // The edits tell the start of a gray release from its end, which have the same type.
   if (subject === 'config' && edits !== undefined) return describeEdits(edits)
   const text =
     subject === 'instance' ? instanceTexts()[what](count, instance) : subjectTexts()[what]

@@ -9,6 +9,9 @@ interface EditTexts {
   readonly fields: ReadonlyMap<string, string>
   readonly cluster: (name: string, field: string) => string
   readonly statuses: ReadonlyMap<string, string>
+  /** Words the start, the replacement or the end of a gray release. Absent versions are ''. */
+  readonly gray: (clients: string, before: string, after: string) => string
+  readonly grayTag: (tag: string) => string
   readonly none: string
   readonly changed: (field: string) => string
   readonly more: (count: string) => string
@@ -28,9 +31,17 @@ const editTexts = defineTexts<EditTexts>(
       ['metadata.dns.ttl', 'TTL'],
       ['roles', 'database roles'],
       ['gray', 'gray release'],
+      ['app', 'application'],
+      ['labels', 'tags'],
     ]),
     cluster: (name, field) => `${field} in cluster ${name}`,
     statuses: new Map([['ok', 'healthy']]),
+    gray(clients, before, after) {
+      if (after === '') return `gray release of version ${before} stopped for ${clients}`
+      const started = `gray release of version ${after} started for ${clients}`
+      return before === '' ? started : `${started} in place of version ${before}`
+    },
+    grayTag: (tag) => `the label ${tag}`,
     none: 'none',
     changed: (field) => `${field} changed`,
     more: (count) => `${count} more`,
@@ -53,6 +64,12 @@ const editTexts = defineTexts<EditTexts>(
       ['status', '状态'],
       ['roles', '主从角色'],
       ['gray', '灰度发布'],
+      ['format', '格式'],
+      ['description', '描述'],
+      ['app', '归属应用'],
+      ['labels', '标签'],
+      ['use', '用途'],
+      ['effect', '影响'],
       ['primary', '主库'],
       ['owners', '所有者'],
       ['selector', '选择器'],
@@ -68,6 +85,12 @@ const editTexts = defineTexts<EditTexts>(
       ['instance', '实例'],
       ['and', '和'],
     ]),
+    gray(clients, before, after) {
+      if (after === '') return `已停止对 ${clients} 灰度版本 ${before}`
+      const started = `已开始对 ${clients} 灰度版本 ${after}`
+      return before === '' ? started : `${started}（替换版本 ${before}）`
+    },
+    grayTag: (tag) => `标签 ${tag}`,
     none: '无',
     changed: (field) => `${field}有变化`,
     more: (count) => `另有 ${count} 项`,
@@ -80,6 +103,9 @@ export function describeEdits(edits: readonly FieldEdit[]): string {
   const texts = editTexts()
   const describe = ({ field, from, to }: FieldEdit): string => {
     if (field === 'more') return texts.more(to)
+    const [, kind, clients = ''] = /^gray\.(ip|tag)\.(.*)$/s.exec(field) ?? []
+    if (kind === 'tag') return texts.gray(texts.grayTag(clients), from, to)
+    if (kind === 'ip') return texts.gray(clients.replaceAll(',', ', '), from, to)
     if (from === '' && to === '') return texts.changed(labelOf(field))
     if (/^(?:status|drain)\b/.test(field))
       return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`

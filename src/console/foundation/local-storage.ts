@@ -17,3 +17,12 @@ export function writeLocalStorage(name: string, value: string | undefined): void
     // Storage is unavailable or full, so the value is not persisted.
   }
 }
+
+/** Returns the names of all values that the console has stored. */
+export function listLocalStorage(): readonly string[] {
+  try {
+    return Object.keys(localStorage).flatMap((key) => /^cairn\.(.*)/s.exec(key)?.[1] ?? [])
+  } catch {
+    return []
+  }
+}

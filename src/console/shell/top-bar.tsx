@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { isPaused, liveness } from '../api/live.ts'
 import { isBehind } from '../api/staleness.ts'
 import { me, endSession } from '../api/me.ts'
+import { settleDrafts } from '../pages/config-detail/draft-storage.ts'
 import { ChangePasswordDialog } from '../pages/sign-in/change-password-dialog.tsx'
 import { signInTexts } from '../pages/sign-in/texts.ts'
 import { Button } from '../components/button.tsx'
@@ -87,7 +88,7 @@ function AccountMenu({ name }: { name: string }) {
         <Button
           variant="small plain"
           text={texts.signOut}
-          onClick={() => toastOnError(endSession())}
+          onClick={async () => (await settleDrafts(name)) && toastOnError(endSession())}
         />
       </Menu>
       {isChanging && <ChangePasswordDialog name={name} onClose={() => setChanging(false)} />}

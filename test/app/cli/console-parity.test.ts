@@ -28,7 +28,6 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'POST cs/config': 'config set a FILE',
   'PUT config/details': 'config set a --description x --app y --labels z',
   'DELETE cs/config': 'config delete a',
-  'DELETE cs/config/batch': 'config delete a',
   'DELETE cs/config/beta': 'config gray stop a --beta',
   'POST config/promote': 'config gray promote a --beta',
   'POST configs/export': 'config export FILE',

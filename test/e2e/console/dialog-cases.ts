@@ -192,7 +192,6 @@ export const DIALOG_CASES: Readonly<Record<string, DialogCase>> = {
     route: '#/configs',
     open: press('New config'),
     fill: type({ 'Data ID': 'USER.txt' }),
-    isLocal: true,
   },
   'clone-configs': {
     prepare: [config('ann.yaml', 'a: 1'), config('bob.yaml', 'a: 1')],

@@ -4,6 +4,7 @@ import { Button } from '../../components/button.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { Time } from '../../components/time.tsx'
+import { isPhone } from '../../foundation/is-mobile.ts'
 import { currentRoute, updateRouteQuery } from '../../foundation/router.ts'
 import { changesTexts } from './texts.ts'
 
@@ -30,7 +31,9 @@ function ChangeTable({ changes, restoredAt, isBrief }: RecordHistoryResponse & {
     ({ name, by }) => name.includes(search) && (by ?? '').toLowerCase().includes(author),
   )
   if (isBrief && rows.length === 0) return null
-  const heads = [texts.time, texts.change, texts.before, texts.after, texts.changedBy]
+  // Five columns would leave a phone eight characters for each value.
+  const values = [texts.before, texts.after].map((text) => [text, 'narrow'] as const)
+  const heads = [texts.time, texts.change, ...values, [texts.changedBy, 'narrow'] as const]
   return (
     <>
       {restoredAt !== null && rows.some(({ at }) => at < restoredAt) && (
@@ -47,10 +50,19 @@ function ChangeTable({ changes, restoredAt, isBrief }: RecordHistoryResponse & {
               <td class="quiet nowrap">
                 <Time at={at} seconds withClock />
               </td>
-              <td class="sentence">{`${name} ${type}`}</td>
-              <td class="sentence mono">{from}</td>
-              <td class="sentence mono">{to}</td>
-              <td class="sentence quiet">{by}</td>
+              <td class="sentence">
+                {`${name} ${type}`}
+                {isPhone.value && (
+                  <>
+                    {from && <p class="mono">{`${texts.before}: ${from}`}</p>}
+                    {to && <p class="mono">{`${texts.after}: ${to}`}</p>}
+                    <p class="quiet">{by}</p>
+                  </>
+                )}
+              </td>
+              <td class="sentence mono narrow">{from}</td>
+              <td class="sentence mono narrow">{to}</td>
+              <td class="sentence quiet narrow">{by}</td>
             </tr>
           ))}
         </DataTable>

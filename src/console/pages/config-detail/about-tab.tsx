@@ -18,7 +18,7 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { configId, config } = editor
   const { published } = config
-  const about = config.about ?? editor.draft?.about
+  const about = config.about ?? editor.details
   const [isEditing, setEditing] = useState(false)
   const { namespaceId, groupName, dataId } = configId
   const query = new URLSearchParams({ namespaceId, groupName, dataId })
@@ -28,14 +28,15 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const remove = async (): Promise<void> => {
     const navigate = deferredGoTo()
     const hasGray = grayReleasesOf(config).length > 0
-    if (await confirmAndDeleteConfig(configId, hasGray)) navigate(['configs'])
+    if (await confirmAndDeleteConfig(configId, { revision: config.revision, hasGray }))
+      navigate(['configs'])
   }
   const details = [
-    [texts.description, about?.description || texts.notSet],
-    [texts.app, about?.app || texts.notSet],
-    [texts.labels, about?.labels.join(', ') || texts.notSet],
-    [texts.use, about?.use],
-    [texts.effect, about?.effect],
+    [texts.description, about.description || texts.notSet],
+    [texts.app, about.app || texts.notSet],
+    [texts.labels, about.labels.join(', ') || texts.notSet],
+    [texts.use, about.use],
+    [texts.effect, about.effect],
     [texts.type, published?.type],
     [texts.size, published && configsTexts().bytes(published.bytes)],
   ] as const

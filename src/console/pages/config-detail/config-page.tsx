@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
-import { mayWriteConfigs } from '../../api/me.ts'
+import { mayWriteConfigs, viewer } from '../../api/me.ts'
 import { deferredGoTo, goTo, linkTo, namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { isTyping } from '../../foundation/is-typing.ts'
@@ -26,7 +26,8 @@ import { confirmContent } from './use-syntax-check.ts'
 import { isEditorFocusRequested } from './focus-request.ts'
 import { ChangeMessageField } from './change-message.tsx'
 import { versionNumberOf, formatPublishTime } from './version-labels.ts'
-import { publishDraft, useConfigEditor, type ConfigEditor } from './use-config-editor.ts'
+import { confirmCollisions, publishDraft } from './publish-draft.ts'
+import { useConfigEditor, type ConfigEditor } from './use-config-editor.ts'
 
 const TAB_COMPONENTS = {
   '': EditTab,
@@ -45,7 +46,9 @@ export function ConfigPage({ path }: { path: readonly string[] }) {
     [nsId, groupName, dataId],
   )
   const tab = TABS.find((name) => name === tabName) ?? ''
-  return <ConfigView key={JSON.stringify(configId)} configId={configId} tab={tab} />
+  // Another user can sign in over an expired session, and must not get the page's draft.
+  const key = JSON.stringify([configId, viewer.value])
+  return <ConfigView key={key} configId={configId} tab={tab} />
 }
 
 function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
@@ -72,7 +75,11 @@ function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
               <GrayBanners editor={editor} />
               <RemoteChangeBanner editor={editor} />
               {isEditing && editor.conflict !== undefined ? (
-                <ConflictResolver key={editor.now.md5} editor={editor} parts={editor.conflict} />
+                <ConflictResolver
+                  key={editor.now.revision}
+                  editor={editor}
+                  parts={editor.conflict}
+                />
               ) : (
                 <Body editor={editor} />
               )}
@@ -224,7 +231,8 @@ function usePublishing(editor: ConfigEditor): Publishing {
   }
   const run: Publishing['start'] = async (kind) => {
     setPhase('checking')
-    if (draft === undefined || !(await confirmContent(configId.dataId, draft))) return close()
+    if (draft === undefined || !(await confirmCollisions(draft))) return close()
+    if (!(await confirmContent(configId.dataId, draft))) return close()
     if (kind === 'gray') return setPhase('startingGray')
     if (grayReleasesOf(config).length > 0) return setPhase('confirmingGray')
     setPhase('publishing')

@@ -1,4 +1,4 @@
-import type { ConfigResponse } from '../../../api/configs.ts'
+import type { ConfigAbout } from '../../../api/configs.ts'
 import { callRoute } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -10,9 +10,8 @@ import { useEdit } from '../../components/use-edit.ts'
 
 const TAGS_MAX = 5
 const TAG_LENGTH_MAX = 64
-const NO_DETAILS = { description: '', app: '', labels: [], use: '', effect: '', schema: '' }
 
-type Details = Pick<NonNullable<ConfigResponse['about']>, 'description' | 'app' | 'labels'>
+type Details = Pick<ConfigAbout, 'description' | 'app' | 'labels'>
 
 function toFields({ description, app, labels }: Details): FormValues {
   return { desc: description, appName: app, configTags: labels.join(',') }
@@ -24,7 +23,7 @@ function fromFields({ desc = '', appName = '', configTags = '' }: FormValues): D
 
 interface Props {
   readonly editor: ConfigEditor
-  readonly about: NonNullable<ConfigResponse['about']> | undefined
+  readonly about: ConfigAbout
   readonly onClose: () => void
 }
 
@@ -32,7 +31,7 @@ interface Props {
  * A dialog that edits a config's description, application and tags. For a config that does not
  * exist yet, they are stored in the draft.
  */
-export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
+export function DetailsDialog({ editor, about, onClose }: Props) {
   const { configId, config, setConfig, write } = editor
   const texts = configTexts()
   const edit = useEdit<Details, string>(about, {
@@ -50,7 +49,10 @@ export function DetailsDialog({ editor, about = NO_DETAILS, onClose }: Props) {
     if (labels.length > TAGS_MAX || labels.some(({ length }) => length > TAG_LENGTH_MAX))
       throw new Error(texts.tagsRule(TAGS_MAX, TAG_LENGTH_MAX))
     if (config.about === null) {
-      write({ about: { ...about, description: desc.trim(), app: app.trim(), labels } })
+      write({
+        about: { ...about, description: desc.trim(), app: app.trim(), labels },
+        restored: undefined,
+      })
       return
     }
     const edited = toFields({ description: desc.trim(), app: app.trim(), labels })

@@ -40,6 +40,7 @@ export function EditTab({ editor }: { editor: ConfigEditor }) {
         type={type}
         label={texts.content}
         isReadOnly={!mayWriteConfigs.value}
+        hasDraft={draft !== undefined}
         errors={errors}
         onEdit={(text) => write({ content: text })}
         onDone={() => goTo(['configs', configId.groupName, configId.dataId, 'review'])}

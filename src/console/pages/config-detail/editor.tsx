@@ -9,7 +9,15 @@ import {
 } from '@codemirror/language'
 import { lintGutter, setDiagnostics, type Diagnostic } from '@codemirror/lint'
 import { highlightSelectionMatches, searchKeymap } from '@codemirror/search'
-import { Compartment, EditorState, Prec, type Extension } from '@codemirror/state'
+import {
+  Compartment,
+  EditorState,
+  Prec,
+  Transaction,
+  type ChangeSpec,
+  type Extension,
+  type Text,
+} from '@codemirror/state'
 import {
   drawSelection,
   EditorView,
@@ -22,6 +30,7 @@ import { classHighlighter } from '@lezer/highlight'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { WHITESPACE_EXTENSION, enterKeymapFor, editorContentOf } from './whitespace.ts'
+import { diffLineHunks } from './line-diff.ts'
 import { languageOf } from './syntax-highlight.ts'
 import { EDITOR_THEME } from './editor-theme.ts'
 import { isEditorFocusRequested } from './focus-request.ts'
@@ -31,17 +40,24 @@ interface EditorProps {
   readonly type: string
   readonly label: string
   readonly isReadOnly: boolean
+  /** False if `content` is the published text, so that the user has no typing to undo. */
+  readonly hasDraft: boolean
   readonly errors: SyntaxCheckResponse['mistakes']
   readonly onEdit: (content: string) => void
   /** Called when the user presses Ctrl+Enter. */
   readonly onDone: () => void
 }
 
+/** The parts of the editor's configuration that change while it is open. */
+const LANGUAGE = new Compartment()
+const READING = new Compartment()
+const LINE_ENDING = new Compartment()
+const UNDO_HISTORY = new Compartment()
+
 /** The editor extensions that do not depend on the config. */
 const BASE_EXTENSIONS: Extension = [
   lineNumbers(),
   highlightActiveLineGutter(),
-  history(),
   foldGutter(),
   drawSelection(),
   indentUnit.of('  '),
@@ -65,7 +81,6 @@ export function Editor(props: EditorProps) {
   const view = useRef<EditorView>(undefined)
   const latest = useRef(props)
   latest.current = props
-  const compartments = useRef({ language: new Compartment(), reading: new Compartment() })
   const { content, type, isReadOnly, label, errors } = props
 
   useLayoutEffect(() => {
@@ -74,19 +89,18 @@ export function Editor(props: EditorProps) {
     const editorView = new EditorView({
       root,
       parent: root,
-      state: createState(latest, compartments.current),
+      state: createState(latest),
     })
     view.current = editorView
     return () => editorView.destroy()
   }, [])
   useLayoutEffect(() => {
-    if (view.current !== undefined) replaceText(view.current, content)
+    if (view.current !== undefined) replaceText(view.current, latest.current)
   }, [content])
   useEffect(() => {
-    const { language, reading } = compartments.current
     const effects = [
-      language.reconfigure([enterKeymapFor(type), languageOf(type) ?? []]),
-      reading.reconfigure([
+      LANGUAGE.reconfigure([enterKeymapFor(type), languageOf(type) ?? []]),
+      READING.reconfigure([
         EditorState.readOnly.of(isReadOnly),
         EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
       ]),
@@ -107,10 +121,7 @@ export function Editor(props: EditorProps) {
   return <div ref={host} class="editor" data-typing />
 }
 
-function createState(
-  latest: { readonly current: EditorProps },
-  { language, reading }: { readonly language: Compartment; readonly reading: Compartment },
-): EditorState {
+function createState(latest: { readonly current: EditorProps }): EditorState {
   const { content } = latest.current
   const done = (): boolean => {
     latest.current.onDone()
@@ -119,17 +130,20 @@ function createState(
   return EditorState.create({
     doc: content,
     extensions: [
-      // Preserve the line endings of the published content.
-      content.includes('\r') ? EditorState.lineSeparator.of(detectLineEnding(content)) : [],
+      LINE_ENDING.of(lineEndingOf(content)),
+      UNDO_HISTORY.of(history()),
       keymap.of([{ key: 'Mod-Enter', run: done }]),
       BASE_EXTENSIONS,
       EditorView.domEventHandlers({ beforeinput: handleBeforeInput }),
       EditorView.clipboardInputFilter.of(normalizeLineEndings),
       // Take precedence over the default keymap.
-      Prec.high(language.of([])),
-      reading.of([]),
-      EditorView.updateListener.of(({ docChanged, state }) => {
-        if (docChanged) latest.current.onEdit(editorContentOf(state))
+      Prec.high(LANGUAGE.of([])),
+      READING.of([]),
+      EditorView.updateListener.of(({ transactions, state }) => {
+        const isTyped = transactions.some(
+          (change) => change.docChanged && !change.annotation(Transaction.remote),
+        )
+        if (isTyped) latest.current.onEdit(editorContentOf(state))
       }),
     ],
   })
@@ -158,24 +172,48 @@ function normalizeLineEndings(text: string, { lineBreak }: EditorState): string 
   return text.replaceAll(/\r\n?|\n/g, lineBreak)
 }
 
-function detectLineEnding(content: string): string {
-  return /(?<!\r)\n/.test(content) ? '\n' : '\r\n'
+/** Returns the extension that preserves the line endings of `content`. */
+function lineEndingOf(content: string): Extension {
+  if (!content.includes('\r')) return []
+  return EditorState.lineSeparator.of(/(?<!\r)\n/.test(content) ? '\n' : '\r\n')
 }
 
-/** Replaces only the differing range of the document, so that the cursor keeps its position. */
-function replaceText(view: EditorView, content: string): void {
+/**
+ * Shows a text that the user has not typed in this editor, such as a colleague's merged change.
+ *
+ * The change creates no draft, and stays out of the undo history, so that Ctrl+Z undoes only the
+ * user's own typing. Only the differing lines are replaced. The cursor then keeps its place, and
+ * the typing between two changed lines can still be undone.
+ */
+function replaceText(view: EditorView, { content, hasDraft }: EditorProps): void {
   if (editorContentOf(view.state) === content) return
-  const next = view.state.toText(content)
-  const doc = view.state.doc
-  const short = Math.min(doc.length, next.length)
-  const a = doc.toString()
-  const b = next.toString()
-  let from = 0
-  while (from < short && a[from] === b[from]) from++
-  let end = 0
-  while (end < short - from && a.at(-1 - end) === b.at(-1 - end)) end++
-  const insert = next.slice(from, next.length - end)
-  view.dispatch({ changes: { from, to: doc.length - end, insert } })
+  view.dispatch({ effects: LINE_ENDING.reconfigure(lineEndingOf(content)) })
+  view.dispatch({
+    changes: changedLines(view.state.doc, view.state.toText(content)),
+    annotations: [Transaction.remote.of(true), Transaction.addToHistory.of(false)],
+  })
+  if (hasDraft) return
+  // The typing of a discarded draft is gone. Removing the extension forgets its history.
+  view.dispatch({ effects: UNDO_HISTORY.reconfigure([]) })
+  view.dispatch({ effects: UNDO_HISTORY.reconfigure(history()) })
+}
+
+function changedLines(before: Text, after: Text): ChangeSpec {
+  return diffLineHunks(linesOf(before), linesOf(after)).map(({ fromA, toA, fromB, toB }) => ({
+    from: startOfLine(before, fromA),
+    to: startOfLine(before, toA),
+    insert: after.slice(startOfLine(after, fromB), startOfLine(after, toB)),
+  }))
+}
+
+/** Returns the lines with their line breaks, so that the last line differs if one is appended. */
+function linesOf(text: Text): readonly string[] {
+  return text.toJSON().map((line, index) => (index + 1 < text.lines ? `${line}\n` : line))
+}
+
+/** Returns the offset of a line, counted from 0. The line after the last starts at the end. */
+function startOfLine(text: Text, index: number): number {
+  return index < text.lines ? text.line(index + 1).from : text.length
 }
 
 function toDiagnostics(

@@ -13,7 +13,8 @@ import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
 import { useEdit } from '../../components/use-edit.ts'
-import { dataKeyOf } from './draft.ts'
+import { baseOf, reconcileDraft } from './draft.ts'
+import { formOf } from './publish-draft.ts'
 
 const MODES = ['addresses', 'tag'] as const
 /** The most client addresses that the dialog offers as checkboxes. Others must be typed. */
@@ -45,7 +46,7 @@ export function StartGrayDialog({ editor, onClose }: Props) {
   })
   const save = (): Promise<void> =>
     edit.save({ [label]: texts.start }, (_, from) =>
-      startGrayRelease(editor, target, releaseIn(from)?.md5 ?? ''),
+      startGrayRelease(editor, target, releaseIn(from)),
     )
   const replaced = releaseIn(editor.config)
   const clients = editor.clients.value?.clients ?? []
@@ -85,12 +86,21 @@ export function StartGrayDialog({ editor, onClose }: Props) {
       )}
       <div class="effect">
         <p>{texts.matching(matching.length)}</p>
-        {replaced && (
-          <p class="note warn">{texts.replaces(configTexts().version(replaced.number))}</p>
-        )}
+        {replaced && <p class="note warn">{describeReplacement(replaced, addresses)}</p>}
       </div>
     </FormDialog>
   )
+}
+
+/** Says which release a new one replaces, and which addresses a new beta leaves out. */
+function describeReplacement(
+  { number, target }: GrayRelease,
+  addresses: readonly string[],
+): string {
+  const texts = grayTexts()
+  const left = target.addresses?.filter((address) => !addresses.includes(address)) ?? []
+  const replaces = texts.replaces(configTexts().version(number))
+  return left.length === 0 ? replaces : `${replaces} ${texts.loseBeta(left.join(', '))}`
 }
 
 interface FieldProps {
@@ -166,9 +176,9 @@ function TagField({ known, text, setText }: FieldProps) {
 }
 
 async function startGrayRelease(
-  { configId, config, draft, setConfig }: ConfigEditor,
+  { configId, draft, setConfig }: ConfigEditor,
   target: GrayTarget,
-  expectedMd5: string,
+  replaced: GrayRelease | undefined,
 ): Promise<void> {
   if (draft === undefined) return
   const texts = grayTexts()
@@ -176,13 +186,18 @@ async function startGrayRelease(
   if (invalid !== undefined) throw new Error(texts.notAnAddress(invalid))
   // A promotion merges only what is published after the start, so the draft must be up to date.
   const fresh = await fetchConfig(configId)
-  if ((fresh.published?.md5 ?? '') !== draft.base.md5) {
+  const result = reconcileDraft(draft, baseOf(fresh, draft.base.type))
+  const isDescribed = result.kind === 'described' && result.draft.collisions === undefined
+  if (result.kind !== 'current' && !isDescribed) {
     setConfig(fresh)
     throw new Error(texts.draftOutdated)
   }
-  const encryptedDataKey = dataKeyOf(draft)
-  const about = config.about ?? draft.about
-  await postConfig(configId, { ...draft, encryptedDataKey, about, expectedMd5, target })
+  await postConfig(configId, {
+    ...(await formOf(configId, isDescribed ? result.draft : draft)),
+    target,
+    expected: { revision: fresh.revision, number: replaced?.number ?? null },
+    expectedMd5: replaced?.md5 ?? '',
+  })
   toast(texts.started)
   await toastOnError(fetchConfig(configId).then(setConfig))
 }

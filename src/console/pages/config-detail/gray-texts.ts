@@ -15,9 +15,10 @@ export const grayTexts = defineTexts(
     matching: (count: number) =>
       `Matches ${plural(count, 'current listener', 'current listeners')}.`,
     replaces: (version: string) => `This replaces the gray release of ${version.toLowerCase()}.`,
+    loseBeta: (addresses: string) => `These clients lose the beta: ${addresses}.`,
     start: 'Start gray release',
     started: 'Gray release started',
-    draftOutdated: 'Not started: somebody else has published. Cancel, and review your draft again.',
+    draftOutdated: 'Not started: the config has just changed. Cancel, and review your draft again.',
     beta: (version: string, addresses: string) => `${version} is in beta on ${addresses}.`,
     tagged: (version: string, tag: string) =>
       `${version} is released to clients with the label Vipserver-Tag=${tag}.`,
@@ -72,9 +73,10 @@ export const grayTexts = defineTexts(
     tagHint: 'Java 客户端通过属性 {option} 设置标签，HTTP 客户端通过请求头发送。',
     matching: (count) => `当前匹配 ${number(count)} 个监听者。`,
     replaces: (version) => `将替换正在灰度的${version}。`,
+    loseBeta: (addresses) => `以下客户端将退出灰度：${addresses}。`,
     start: '开始灰度',
     started: '已开始灰度',
-    draftOutdated: '未开始灰度：其他人发布了新版本。请取消，并重新检查草稿。',
+    draftOutdated: '未开始灰度：配置刚刚被修改。请取消，并重新检查草稿。',
     beta: (version, addresses) => `${version} 正在灰度：${addresses}。`,
     tagged: (version, tag) => `${version} 正在灰度：标签 Vipserver-Tag=${tag}。`,
     listeners: (count) => `${number(count)} 个监听者。`,

@@ -9,6 +9,7 @@ import { Button } from '../../components/button.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { Time } from '../../components/time.tsx'
+import { diffAttributes, type SomeAttributes } from '../config-list/attributes.ts'
 import { configsTexts } from '../config-list/texts.ts'
 import { VersionDiff, type TitledText } from './version-diff.tsx'
 import { grayTexts } from './gray-texts.ts'
@@ -35,7 +36,6 @@ export function HistoryTab({ editor }: { editor: ConfigEditor }) {
 function Versions({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
   const { versions, configId } = editor
-  const { groupName, dataId } = configId
   const { query } = currentRoute.value
   const releases = versions.filter(({ what }) => what === 'published')
   const from = Number(query.get('from') ?? releases[1]?.number)
@@ -80,14 +80,22 @@ function Versions({ editor }: { editor: ConfigEditor }) {
           </tr>
         )}
       />
-      {otherNamespaces.value.length > 0 && (
-        <div class="foot">
-          <a href={linkTo(['configs', 'compare'], { config: `${groupName}/${dataId}` })}>
-            {texts.compareNamespaces}
-          </a>
-        </div>
-      )}
+      <HistoryLinks {...configId} />
     </section>
+  )
+}
+
+function HistoryLinks({ groupName, dataId }: ConfigEditor['configId']) {
+  const texts = configTexts()
+  return (
+    <div class="foot">
+      <a href={linkTo(['changes'], { what: 'config', search: dataId })}>{texts.detailEdits}</a>
+      {otherNamespaces.value.length > 0 && (
+        <a href={linkTo(['configs', 'compare'], { config: `${groupName}/${dataId}` })}>
+          {texts.compareNamespaces}
+        </a>
+      )}
+    </div>
   )
 }
 
@@ -185,11 +193,7 @@ function findChangedAttributes(
     versions.find(({ of }) => of === 'all')?.about
   const present = config.published && config.about
   // The attributes that an older release did not record stay as they are.
-  const [before, now] = [{ ...present, ...old }, present].map((about) => {
-    const texts = [about?.description, about?.app, about?.use, about?.effect, about?.schema]
-    return JSON.stringify([texts.map((text) => text ?? ''), about?.labels ?? []])
-  })
-  return before === now ? undefined : old
+  return diffAttributes({ ...present }, { ...present, ...old }).length === 0 ? undefined : old
 }
 
 function VersionComparison({
@@ -227,13 +231,7 @@ function VersionComparison({
       <QueryResult query={before}>
         {(old) => (
           <QueryResult query={after}>
-            {(next) => (
-              <VersionDiff
-                before={toTitledText(old)}
-                after={toTitledText(next)}
-                type={next.type ?? 'text'}
-              />
-            )}
+            {(next) => <TwoVersions before={old} after={next} editor={editor} />}
           </QueryResult>
         )}
       </QueryResult>
@@ -241,11 +239,38 @@ function VersionComparison({
   )
 }
 
-function toTitledText({ number, by, at, content }: ConfigVersionResponse): TitledText {
+function TwoVersions({
+  before,
+  after,
+  editor: { config },
+}: {
+  before: ConfigVersionResponse
+  after: ConfigVersionResponse
+  editor: ConfigEditor
+}) {
+  // The history has the details of a formal release only once that release has been replaced.
+  const [aboutBefore, aboutAfter] = [before, after].map(({ number, about }) =>
+    number === config.published?.number ? config.about : about,
+  )
+  const hasDetails = Boolean(aboutBefore && aboutAfter)
+  return (
+    <VersionDiff
+      before={toTitledText(before, hasDetails ? { ...aboutBefore } : {})}
+      after={toTitledText(after, hasDetails ? { ...aboutAfter } : {})}
+      type={after.type ?? 'text'}
+    />
+  )
+}
+
+function toTitledText(
+  { number, by, at, content, type }: ConfigVersionResponse,
+  details: SomeAttributes,
+): TitledText {
   const note = [by === null ? '' : configsTexts().by(by), new Date(at).toLocaleDateString()]
   return {
     title: configTexts().version(number),
     note: note.filter(Boolean).join(', '),
     content,
+    attributes: { ...details, type },
   }
 }

@@ -8,7 +8,8 @@ import { CHOICES, ConflictChoices, resolvedText, type Choice } from './conflict.
 import { grayTexts } from './gray-texts.ts'
 import { mergeThreeWay, type MergeSection } from './merge.ts'
 import { configTexts } from './texts.ts'
-import { announcePublish, type ConfigEditor } from './use-config-editor.ts'
+import { announcePublish } from './publish-draft.ts'
+import type { ConfigEditor } from './use-config-editor.ts'
 import { confirmContent } from './use-syntax-check.ts'
 import { VersionDiff } from './version-diff.tsx'
 
@@ -33,16 +34,15 @@ function paramsOf(configId: ConfigIdParams, { target: { tag } }: GrayRelease): A
   return { ...configId, ...(tag === undefined ? { beta: true } : { tag }) }
 }
 
+/** Returns true if a gray release was overtaken, and can be merged with the later change. */
+function isMergeable({ isOvertaken, base, gray, published }: Promotion): boolean {
+  return isOvertaken && [base, gray, published].every((text) => text?.encryptedDataKey === '')
+}
+
 /** Merges an overtaken gray release. Returns undefined if that is unnecessary or impossible. */
-function mergeOf({
-  isOvertaken,
-  base,
-  gray,
-  published,
-}: Promotion): readonly MergeSection[] | undefined {
-  if (!isOvertaken || base === null || published === null) return undefined
-  if ([base, gray, published].some(({ encryptedDataKey }) => encryptedDataKey !== ''))
-    return undefined
+function mergeOf(promotion: Promotion): readonly MergeSection[] | undefined {
+  const { base, gray, published } = promotion
+  if (!isMergeable(promotion) || base === null || published === null) return undefined
   return mergeThreeWay(base.content, gray.content, published.content)
 }
 
@@ -100,15 +100,37 @@ export function PromoteDialog({ editor, loaded, onClose }: Props) {
           />
         </div>
       )}
-      {content !== undefined && (
-        <VersionDiff
-          before={{ title: current, note: '', content: published?.content ?? '' }}
-          after={{ title: texts.result, note: '', content }}
-          type={gray.type}
-        />
-      )}
+      {content !== undefined && <ResultDiff {...{ promotion, current, content }} />}
     </FormDialog>
   )
+}
+
+function ResultDiff({
+  promotion,
+  current,
+  content,
+}: {
+  promotion: Promotion
+  /** The name of the current version. */
+  current: string
+  content: string
+}) {
+  const { published, about, promotedAbout } = promotion
+  const type = promotedTypeOf(promotion)
+  const before = {
+    title: current,
+    content: published?.content ?? '',
+    attributes: { ...about, type: published?.type ?? type },
+  }
+  const after = { title: grayTexts().result, content, attributes: { ...promotedAbout, type } }
+  return <VersionDiff before={{ ...before, note: '' }} after={{ ...after, note: '' }} type={type} />
+}
+
+/** Returns the resulting format. A merge keeps a later change of it, unless the release has one. */
+function promotedTypeOf(promotion: Promotion): string {
+  const { gray, base, published } = promotion
+  const isKept = isMergeable(promotion) && gray.type === base?.type
+  return isKept ? (published?.type ?? gray.type) : gray.type
 }
 
 function OvertakenNote({
@@ -142,9 +164,9 @@ async function promote(
   merged: string | undefined,
 ): Promise<void> {
   const { configId, draft, setDraft, ownContent } = editor
-  const { isOvertaken, release, gray, published, base } = promotion
+  const { isOvertaken, release, gray, published, revision, promotedAbout } = promotion
   const content = merged ?? gray.content
-  const type = gray.type === base?.type ? (published?.type ?? gray.type) : gray.type
+  const type = promotedTypeOf(promotion)
   if (
     merged !== undefined &&
     !(await confirmContent(configId.dataId, { ...gray, content, type }))
@@ -161,11 +183,13 @@ async function promote(
     {
       ...paramsOf(configId, release),
       md5: gray.md5,
+      expected: JSON.stringify({ revision }),
       ...(merged === undefined ? { force: isOvertaken } : { content, type }),
     },
     { headers: { casmd5: published?.md5 ?? NO_MD5 } },
   )
   // The draft from which the gray release was started has now been published.
   if (draft?.content === gray.content) setDraft(undefined)
-  await announcePublish({ ...editor, config }, content, saved === undefined ? [] : [saved])
+  const written = { content, type, about: promotedAbout }
+  await announcePublish({ ...editor, config }, written, saved === undefined ? [] : [saved])
 }

@@ -1,5 +1,7 @@
 import { useMemo } from 'preact/hooks'
 import { linkTo } from '../../foundation/router.ts'
+import { diffAttributes } from '../config-list/attributes.ts'
+import { AttributeDiff } from './attribute-diff.tsx'
 import { DiffView, LayoutToggle, useDiffLayout } from './diff-view.tsx'
 import { diffTexts } from './diff.ts'
 import { SyntaxStatus } from './syntax-status.tsx'
@@ -15,13 +17,17 @@ import type { ConfigEditor } from './use-config-editor.ts'
  */
 export function ReviewTab({ editor }: { editor: ConfigEditor }) {
   const texts = configTexts()
-  const { configId, now, draft, versions, config } = editor
+  const { configId, now, draft, versions, config, details } = editor
   const { content, type } = draft ?? now
   const check = useSyntaxCheck(configId.dataId, draft ?? now)
   const [layout, onSelect] = useDiffLayout()
   const comparison = useMemo(() => diffTexts(now.content, content), [now.content, content])
   const { added, removed, changed } = comparison
   const isUnchanged = draft === undefined || comparison.changes === 0
+  // A config that does not exist has no format to compare with.
+  const before = { ...now.about, type: now.md5 === '' ? type : now.type }
+  const attributes = draft === undefined ? [] : diffAttributes(before, { ...details, type })
+  const unchangedText = attributes.length > 0 ? texts.sameText : texts.noChanges
   const version = texts.version(versionNumberOf(now.md5, versions, config.published)).toLowerCase()
   return (
     <div class="columns with-side">
@@ -31,14 +37,8 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
           <span class="faint narrow">{texts.counts(added, removed, changed)}</span>
           <LayoutToggle layout={layout} onSelect={onSelect} />
         </header>
-        {draft?.restored && (
-          <p class="note within">
-            {texts.restoresAttributes} {texts.description}:{' '}
-            {draft.restored.description || texts.notSet} · {texts.app}:{' '}
-            {draft.restored.app || texts.notSet} · {texts.labels}:{' '}
-            {draft.restored.labels.join(', ') || texts.notSet}
-          </p>
-        )}
+        {draft?.restored && <p class="note within">{texts.restoresAttributes}</p>}
+        <AttributeDiff changes={attributes} />
         {check?.isRejected === true && <p class="note bad within">{texts.strictNote}</p>}
         {check?.mistakes.map(({ line, message }) => (
           <p key={line} class="note bad within">
@@ -47,7 +47,7 @@ export function ReviewTab({ editor }: { editor: ConfigEditor }) {
         ))}
         {isUnchanged ? (
           <p class="empty-page">
-            {draft === undefined ? texts.noDraft : texts.noChanges}
+            {draft === undefined ? texts.noDraft : unchangedText}
             <a class="button small" href={linkTo(['configs', configId.groupName, configId.dataId])}>
               {texts.toEdit}
             </a>

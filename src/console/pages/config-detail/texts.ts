@@ -35,6 +35,12 @@ export const configTexts = defineTexts(
     publishing: 'Publishing…',
     isPublished: (version: string) => `${version} published`,
     wasPublished: 'Published. Check the history for the current version.',
+    outdated: 'Not published: somebody else has changed this config. Review your draft again.',
+    noReply:
+      'The server did not reply, so your draft may or may not be published. This page will show ' +
+      'the new version if it is. It is safe to publish again.',
+    collisionTitle: 'Replace what somebody else has set?',
+    collisionText: 'Somebody else has changed these values while you were editing.',
     undoOf: (version: string) => `Undo ${version.toLowerCase()}`,
     isUndone: (version: string) => `${version} undone`,
 
@@ -88,7 +94,9 @@ export const configTexts = defineTexts(
       `${author} published ${version} while you were editing. ` +
       'Their changes were merged into your draft.',
     anotherUser: 'Another user',
-    wasDeleted: 'This config was deleted while you were editing. Publishing will recreate it.',
+    wasDeleted:
+      'This config was deleted while you were editing. ' +
+      'Publishing will recreate it with its details.',
     conflict: (author: string, version: string) =>
       `${author} published ${version} while you were editing and changed the same lines.`,
     resolveConflicts: 'Resolve each conflict. All other changes were merged automatically.',
@@ -133,6 +141,8 @@ export const configTexts = defineTexts(
     noHistory: 'No published versions yet.',
     backToList: 'All versions',
     identical: 'The contents are identical.',
+    sameText: 'The text is the same.',
+    detailEdits: 'See all changes, also of details',
     current: 'current',
     author: 'Author',
     time: 'Time',
@@ -153,6 +163,7 @@ export const configTexts = defineTexts(
     md5: 'MD5',
     use: 'Usage',
     effect: 'Effect',
+    schema: 'Schema',
     read: 'Command to read this config',
     remove: 'Delete this config',
   },
@@ -175,6 +186,11 @@ export const configTexts = defineTexts(
     publishing: '发布中…',
     isPublished: (version) => `已发布${version}`,
     wasPublished: '已发布，当前版本请查看历史版本。',
+    outdated: '未发布：其他人修改了此配置，请重新检查草稿。',
+    noReply:
+      '服务器没有响应，无法确定草稿是否已发布。如已发布，本页会显示新版本。可以放心再次发布。',
+    collisionTitle: '覆盖其他人设置的值？',
+    collisionText: '在你编辑期间，其他人修改了以下各项。',
     undoOf: (version) => `撤销${version}`,
     isUndone: (version) => `已撤销${version}`,
 
@@ -220,7 +236,7 @@ export const configTexts = defineTexts(
 
     merged: (author, version) => `${author} 在你编辑期间发布了${version}，其修改已合并到你的草稿。`,
     anotherUser: '其他用户',
-    wasDeleted: '此配置在你编辑时被删除。发布会重新创建它。',
+    wasDeleted: '此配置在你编辑时被删除。发布会重新创建它，并保留其详情。',
     conflict: (author, version) => `${author} 在你编辑期间发布了${version}，并修改了相同的行。`,
     resolveConflicts: '请逐个解决冲突，其余修改已自动合并。',
     yours: '你的修改',
@@ -261,6 +277,8 @@ export const configTexts = defineTexts(
     noHistory: '暂无历史版本。',
     backToList: '所有版本',
     identical: '内容完全相同。',
+    sameText: '文本内容相同。',
+    detailEdits: '查看全部变更（含详情的修改）',
     current: '当前',
     author: '操作人',
     time: '时间',
@@ -280,6 +298,7 @@ export const configTexts = defineTexts(
     md5: 'MD5',
     use: '用途',
     effect: '影响',
+    schema: 'Schema',
     read: '读取命令',
     remove: '删除此配置',
   },

@@ -1,36 +1,33 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type { ConfigResponse, ConfigClientsResponse, ConfigVersion } from '../../../api/configs.ts'
+import type {
+  ConfigAbout,
+  ConfigResponse,
+  ConfigClientsResponse,
+  ConfigVersion,
+} from '../../../api/configs.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
-import { toastOnError } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
-import {
-  grayReleasesOf,
-  stopGrayReleases,
-  type GrayRelease,
-  type SavedGrayRelease,
-} from '../config-list/gray-releases.ts'
-import { restartGrayReleases, revertConfig } from '../config-list/revert.ts'
+import type { ConfigIdParams } from '../config-list/publish.ts'
 import { typeFromFileName } from './syntax-highlight.ts'
 import {
-  dataKeyOf,
-  editDraft,
   baseOf,
+  draftAttributeChanges,
+  draftDetailsOf,
+  editDraft,
   hasSameKey,
+  keptDetailsOf,
   reconcileDraft,
-  useDraft,
   type DraftBase,
   type ConfigDraft,
-  type DraftState,
+  type ReconcileResult,
 } from './draft.ts'
+import { useDraft, type DraftState } from './draft-storage.ts'
 import { diffLineHunks, splitTextLines } from './line-diff.ts'
 import type { MergeSection } from './merge.ts'
-import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import { useConfigClients } from './use-clients.ts'
 
 const VERSIONS_MAX = 1_000
-const NO_ATTRIBUTES = { app: '', labels: [], description: '', use: '', effect: '', schema: '' }
 
 /** Another user's publish or deletion that happened while this user was editing. */
 interface RemoteChange {
@@ -44,6 +41,8 @@ export interface ConfigEditor extends DraftState {
   readonly configId: ConfigIdParams
   readonly config: ConfigResponse
   readonly now: DraftBase
+  /** The details that the config has once the draft is published. */
+  readonly details: ConfigAbout
   /**
    * The number of separate changed line ranges (diff hunks) in the draft. It is 1 if only the
    * config type, encryption key or attributes changed.
@@ -82,122 +81,67 @@ export function useConfigEditor(configId: ConfigIdParams): ConfigEditorResult {
   const clients = useConfigClients(configId, isRelevant)
   const draftState = useDraft(configId)
   const { draft, setDraft } = draftState
-  const [remoteChange, setRemoteChange] = useState<RemoteChange>()
   const ownContent = useRef<string>(undefined)
-  const now = useMemo(() => baseOf(config?.published ?? null, typeFromFileName(dataId)), [config])
-  const reconciled = useMemo(
-    () => (config === undefined || draft === undefined ? undefined : reconcileDraft(draft, now)),
-    [config, draft, now],
-  )
+  const now = useMemo(() => config && baseOf(config, typeFromFileName(dataId)), [config])
+  const reconciled = useMemo(() => draft && now && reconcileDraft(draft, now), [draft, now])
+  const remoteChange = useRemoteChange(reconciled, config, draftState, ownContent)
+  const changes = useMemo(() => countChanges(draft), [draft])
+  if (config === undefined || now === undefined) return { query, editor: undefined }
+  const write = (change: Partial<ConfigDraft>): void => {
+    const { content, type } = now
+    const next = editDraft({ base: now, content, type, message: '', ...draft }, change)
+    setDraft(isEmptyDraft(next) ? undefined : next)
+  }
+  const versions = history.value?.versions ?? []
+  const kept = keptDetailsOf(now, versions)
+  const details = draft === undefined ? kept : draftDetailsOf(draft, kept)
+  const conflict = reconciled?.kind === 'conflict' ? reconciled.parts : undefined
+  const state = { configId, config, now, details, changes, versions, clients, conflict }
+  const setConfig = (next: ConfigResponse): void => {
+    query.setValue(next)
+    history.refetch()
+    clients.refetch()
+  }
+  return { query, editor: { ...state, ...draftState, remoteChange, ownContent, write, setConfig } }
+}
+
+/** Stores a reconciled draft, and returns the change of another user that the page reports. */
+function useRemoteChange(
+  reconciled: ReconcileResult | undefined,
+  config: ConfigResponse | undefined,
+  { draft, setDraft }: DraftState,
+  ownContent: ConfigEditor['ownContent'],
+): RemoteChange | undefined {
+  const [remoteChange, setRemoteChange] = useState<RemoteChange>()
   useEffect(() => {
-    if (reconciled?.kind === 'published') setDraft(undefined)
-    if (reconciled?.kind !== 'merged' && reconciled?.kind !== 'deleted') return
+    const { by = null, number = null, content } = config?.published ?? {}
+    if (reconciled?.kind === 'published') {
+      const texts = configTexts()
+      if (draft?.isUnconfirmed) toast(texts.isPublished(texts.version(number)))
+      setDraft(undefined)
+    }
+    if (reconciled === undefined || !('draft' in reconciled)) return
     setDraft(reconciled.draft)
-    const { by = null, number = null } = config?.published ?? {}
-    setRemoteChange(
-      now.content === ownContent.current ? undefined : { kind: reconciled.kind, by, number },
-    )
+    if (reconciled.kind === 'described') return
+    const isOwn = content !== undefined && content === ownContent.current
+    setRemoteChange(isOwn ? undefined : { kind: reconciled.kind, by, number })
   }, [reconciled])
   const hasDraft = draft !== undefined
   useEffect(() => {
     if (!hasDraft) setRemoteChange(undefined)
   }, [hasDraft])
-  const changes = useMemo(() => countChanges(draft), [draft])
-  if (config === undefined) return { query, editor: undefined }
-  const write = (change: Partial<ConfigDraft>): void => {
-    const { content, type } = now
-    const next = editDraft({ base: now, content, type, message: '', ...draft }, change)
-    const { base } = next
-    const isSame =
-      next.content === base.content && next.type === base.type && hasSameKey(next, base)
-    setDraft(isSame && next.message === '' && next.about === undefined ? undefined : next)
-  }
-  const versions = history.value?.versions ?? []
-  const conflict = reconciled?.kind === 'conflict' ? reconciled.parts : undefined
-  const state = { configId, config, now, changes, versions, clients, conflict, write, ownContent }
-  const putConfig = (next: ConfigResponse): void => {
-    query.setValue(next)
-    history.refetch()
-    clients.refetch()
-  }
-  return {
-    query,
-    editor: { ...state, ...draftState, remoteChange: draft && remoteChange, setConfig: putConfig },
-  }
+  return draft && remoteChange
+}
+
+function isEmptyDraft(draft: ConfigDraft): boolean {
+  const { base, content, message } = draft
+  const hasSameText = content === base.content && hasSameKey(draft, base)
+  return hasSameText && message === '' && draftAttributeChanges(draft).length === 0
 }
 
 function countChanges(draft: ConfigDraft | undefined): number {
   if (draft === undefined) return 0
-  const { base, content, type } = draft
+  const { base, content } = draft
   const changes = diffLineHunks(splitTextLines(base.content), splitTextLines(content)).length
-  return (
-    changes ||
-    Number(type !== base.type || !hasSameKey(draft, base) || draft.restored !== undefined)
-  )
-}
-
-/**
- * Publishes the draft, then stops the gray releases in `stop`. Returns false if another user has
- * published in the meantime; the page then reconciles the draft with that change. Rejects on other
- * errors. The draft is kept unless it was published.
- */
-export async function publishDraft(
-  editor: ConfigEditor,
-  stop: readonly GrayRelease[],
-): Promise<boolean> {
-  const { configId, draft, setConfig, setDraft } = editor
-  if (draft === undefined) return false
-  // A publish overwrites the description, which may have changed without a new version.
-  const { about } = await fetchConfig(configId)
-  try {
-    await postConfig(configId, {
-      ...draft,
-      encryptedDataKey: dataKeyOf(draft),
-      about: { ...NO_ATTRIBUTES, ...(about ?? draft.about), ...draft.restored },
-      expectedMd5: draft.base.md5,
-    })
-  } catch (error) {
-    const fresh = await fetchConfig(configId).catch(() => undefined)
-    if (fresh === undefined || (fresh.published?.md5 ?? '') === draft.base.md5) throw error
-    setConfig(fresh)
-    return false
-  }
-  // If stopping fails, the message reports that gray releases remain.
-  const stopped = await stopGrayReleases(configId, stop).catch(() => [])
-  await announcePublish(editor, draft.content, stopped)
-  setDraft(undefined)
-  return true
-}
-
-/**
- * Reloads the config after `content` was published, and shows the outcome. The undo restores the
- * config as `editor` holds it and restarts the `stopped` gray releases.
- */
-export async function announcePublish(
-  { configId, config, draft, setConfig }: ConfigEditor,
-  content: string | undefined,
-  stopped: readonly SavedGrayRelease[],
-): Promise<void> {
-  const texts = configTexts()
-  const fresh = await fetchConfig(configId).catch(() => undefined)
-  if (fresh !== undefined) setConfig(fresh)
-  const published = fresh?.published
-  // Without the resulting version, an undo could revert another user's change.
-  if (!fresh || !published || published.content !== content) return toast(texts.wasPublished)
-  const version = texts.version(published.number)
-  const undo = async (): Promise<void> => {
-    await revertConfig(
-      configId,
-      config,
-      published.md5,
-      texts.undoOf(version),
-      draft?.restored !== undefined,
-    )
-    await restartGrayReleases(configId, config, stopped)
-    setConfig(await fetchConfig(configId))
-    toast(texts.isUndone(version))
-  }
-  const hasGray = grayReleasesOf(fresh).length > 0
-  const text = hasGray ? grayTexts().publishedToSome(version) : texts.isPublished(version)
-  toast(text, () => void toastOnError(undo()))
+  return changes || Number(!hasSameKey(draft, base) || draftAttributeChanges(draft).length > 0)
 }

@@ -73,8 +73,23 @@ function lacksEncryption(dataId: string, draft: ConfigDraft): boolean {
   return isSecret && dataKeyOf(draft) === ''
 }
 
+/** Returns why the selected namespace would reject a text, or undefined if it would accept it. */
+export async function findRejection(
+  dataId: string,
+  text: Pick<DraftBase, 'content' | 'type' | 'encryptedDataKey'>,
+): Promise<string | undefined> {
+  const { mistakes, isRejected } = await check(dataId, text)
+  if (!isRejected) return undefined
+  const [first] = mistakes
+  const texts = configTexts()
+  return first === undefined ? texts.tooLargeReason : texts.line(first.line, first.message)
+}
+
 /** Checks content by the rules that the server applies on publish. */
-async function check(dataId: string, text: ConfigDraft | DraftBase): Promise<SyntaxResult> {
+async function check(
+  dataId: string,
+  text: ConfigDraft | Pick<DraftBase, 'content' | 'type' | 'encryptedDataKey'>,
+): Promise<SyntaxResult> {
   const isStrict = namespace.value?.isStrict === true
   const type = CHECKED_TYPES.has(text.type) ? text.type : typeFromFileName(dataId)
   const dataKey = 'base' in text ? dataKeyOf(text) : text.encryptedDataKey

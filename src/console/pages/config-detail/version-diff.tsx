@@ -1,4 +1,6 @@
 import { useMemo } from 'preact/hooks'
+import { diffAttributes, type SomeAttributes } from '../config-list/attributes.ts'
+import { AttributeDiff } from './attribute-diff.tsx'
 import { DiffView, LayoutToggle, useDiffLayout, type DiffTitle } from './diff-view.tsx'
 import { diffTexts } from './diff.ts'
 import { configTexts } from './texts.ts'
@@ -6,6 +8,8 @@ import { configTexts } from './texts.ts'
 /** A text with the title shown above it in a diff. */
 export interface TitledText extends DiffTitle {
   readonly content: string
+  /** The format and the details that go with the text. */
+  readonly attributes: SomeAttributes
 }
 
 /** Shows the diff of two current or past config releases. */
@@ -25,6 +29,7 @@ export function VersionDiff({
     [before.content, after.content],
   )
   const { added, removed, changed } = comparison
+  const attributes = diffAttributes(before.attributes, after.attributes)
   return (
     <section class="panel">
       <header>
@@ -34,8 +39,9 @@ export function VersionDiff({
         <span class="faint">{texts.counts(added, removed, changed)}</span>
         <LayoutToggle layout={layout} onSelect={onSelect} />
       </header>
+      <AttributeDiff changes={attributes} />
       {comparison.changes === 0 ? (
-        <p class="empty-page">{texts.identical}</p>
+        <p class="empty-page">{attributes.length > 0 ? texts.sameText : texts.identical}</p>
       ) : (
         <DiffView
           before={before.content}

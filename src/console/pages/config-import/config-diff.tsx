@@ -3,11 +3,17 @@ import { useEffect, useState } from 'preact/hooks'
 import { callRoute } from '../../api/client.ts'
 import { namespaceName } from '../../api/me.ts'
 import { currentRoute, linkTo, namespaceId } from '../../foundation/router.ts'
+import { Button } from '../../components/button.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { VersionDiff, type TitledText } from '../config-detail/version-diff.tsx'
 import { configTexts } from '../config-detail/texts.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
-import type { ImportSource } from './plan.ts'
+import {
+  copiedDetails,
+  type ComparedRevisions,
+  type ImportSource,
+  type SourceConfig,
+} from './plan.ts'
 import { importTexts } from './texts.ts'
 
 interface Sides {
@@ -16,36 +22,44 @@ interface Sides {
   readonly type: string
   /** True if the two sides are encrypted with different keys. */
   readonly hasOtherKey: boolean
+  readonly revisions: ComparedRevisions
 }
 
 /**
  * Shows the diff between a config in the current namespace and the same config in the import source
- * (a namespace or ZIP file). Both sides are fetched again whenever `reloadKey` changes.
+ * (a namespace or ZIP file). The diff does not change under the user's eyes, because a copy would
+ * then overwrite something that the user has not read. The user can load it again instead.
  */
 export function ConfigDiff({
   name,
   source,
-  reloadKey,
+  problem,
+  onLoad,
   children,
 }: {
   name: string
   source: ImportSource
-  reloadKey: unknown
+  /** Why the config was not copied, or why it cannot be. */
+  problem: string | undefined
+  onLoad: (revisions: ComparedRevisions) => void
   children: ComponentChildren
 }) {
   const texts = importTexts()
   const [sides, setSides] = useState<Sides | string>()
+  const [reloads, setReloads] = useState(0)
   useEffect(() => {
     let isCancelled = false
     const load = async (): Promise<void> => {
       const next = await loadSides(name, source).catch(userErrorMessage)
-      if (!isCancelled) setSides(next)
+      if (isCancelled) return
+      setSides(next)
+      if (typeof next === 'object') onLoad(next.revisions)
     }
     void load()
     return () => {
       isCancelled = true
     }
-  }, [name, source, reloadKey])
+  }, [name, reloads, source.offers.some((offer) => configRowKey(offer) === name)])
   const { path, query } = currentRoute.value
   const all = linkTo(path, { ...Object.fromEntries(query), config: '' })
   const [groupName = '', dataId = ''] = name.split('/')
@@ -60,6 +74,18 @@ export function ConfigDiff({
         </a>
         {children}
       </div>
+      {sides !== undefined && problem !== undefined && (
+        <p class="note warn above" role="alert">
+          {problem}
+          <span class="end">
+            <Button
+              variant="small"
+              text={texts.compareAgain}
+              onClick={() => setReloads(reloads + 1)}
+            />
+          </span>
+        </p>
+      )}
       {typeof sides === 'string' && (
         <p class="note bad" role="alert">
           {sides}
@@ -83,18 +109,24 @@ async function loadSides(name: string, source: ImportSource): Promise<Sides> {
   const { published } = local
   const other = remote?.published
   const keys = [published, other].map((entry) => entry?.encryptedDataKey ?? '')
+  const type = (other ?? published)?.type ?? 'text'
+  const details = copiedDetails(remote?.about ?? {}, local.about)
   return {
-    before: titled(namespaceName.value, published),
-    after: titled(source.name, other ?? null),
-    type: (other ?? published)?.type ?? 'text',
+    before: {
+      ...titled(namespaceName.value, published),
+      attributes: { ...local.about, type: published?.type ?? type },
+    },
+    after: { ...titled(source.name, other ?? null), attributes: { ...details, type } },
+    type,
     hasOtherKey: Boolean(published && other) && keys[0] !== keys[1],
+    revisions: { source: remote?.revision ?? '', target: local.revision },
   }
 }
 
 function titled(
   title: string,
-  published: { readonly content: string; readonly number: number | null } | null,
-): TitledText {
+  published: SourceConfig['published'],
+): Omit<TitledText, 'attributes'> {
   const texts = configTexts()
   if (published === null) return { title, note: texts.empty, content: '' }
   const { content, number } = published

@@ -1,11 +1,11 @@
 import { signal } from '@preact/signals'
 import type { ConfigResponse } from '../../../api/configs.ts'
-import { callRoute } from '../../api/client.ts'
+import { callRoute, isStaleWrite } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { postConfig, type ConfigIdParams } from '../config-list/publish.ts'
-import { revertConfig } from '../config-list/revert.ts'
-import type { CopyOperation, ImportSource } from './plan.ts'
+import { fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import { revertConfig, type WrittenConfig } from '../config-list/revert.ts'
+import { copiedDetails, type CopyOperation, type ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
 
 /** The number of configs written concurrently. */
@@ -53,7 +53,7 @@ async function runInBatches<Item>(
 interface CopyRecord {
   readonly configId: ConfigIdParams
   readonly before: ConfigResponse
-  readonly md5: string
+  readonly after: WrittenConfig
 }
 
 /**
@@ -75,7 +75,7 @@ export async function copyConfigs(
     try {
       copied.push(await copy(configId, source, step, message))
     } catch (error) {
-      failed.set(step.key, userErrorMessage(error))
+      failed.set(step.key, isStaleWrite(error) ? texts.hasChanged : userErrorMessage(error))
     }
   }
   await runInBatches(steps, copyOne)
@@ -93,33 +93,31 @@ export async function copyConfigs(
 async function copy(
   configId: ConfigIdParams,
   { read }: Pick<ImportSource, 'read'>,
-  { offer, local }: CopyOperation,
+  { offer, compared }: CopyOperation,
   message: string,
 ): Promise<CopyRecord> {
-  const texts = importTexts()
-  const before = await callRoute('GET /config', { ...configId })
-  const { about, published } = offer === undefined ? {} : await read(offer)
-  const expected = local?.md5 ?? ''
-  const isStale = !published || published.md5 !== offer?.md5
-  if (isStale || (before.published?.md5 ?? '') !== expected) throw new Error(texts.hasChanged)
-  const { content, type, encryptedDataKey, md5 } = published
-  const metadata = before.about ?? about ?? undefined
+  const before = await fetchConfig(configId)
+  const { about, published, revision = '' } = offer === undefined ? {} : await read(offer)
+  if (!published || revision !== compared.source) throw new Error(importTexts().hasChanged)
+  const { content, type, md5 } = published
+  const after = { content, type, about: copiedDetails(about ?? {}, before.about) }
+  // An archive has no data keys, so the same ciphertext keeps the key that it has.
+  const ownKey = before.published?.md5 === md5 ? before.published.encryptedDataKey : ''
   await postConfig(configId, {
-    content,
-    type,
-    encryptedDataKey,
-    about: metadata,
+    ...after,
+    encryptedDataKey: published.encryptedDataKey || ownKey,
     message,
-    expectedMd5: expected,
+    expected: { revision: compared.target },
+    expectedMd5: before.published?.md5 ?? '',
   })
-  return { configId, before, md5 }
+  return { configId, before, after }
 }
 
 async function undo(copied: readonly CopyRecord[]): Promise<void> {
   const texts = importTexts()
   const undoing = async (): Promise<void> => {
-    const isComplete = await runInBatches(copied, ({ configId, before, md5 }) =>
-      revertConfig(configId, before, md5, texts.undoNote),
+    const isComplete = await runInBatches(copied, ({ configId, before, after }) =>
+      revertConfig(configId, before, after, texts.undoNote),
     )
     if (isComplete) toast(texts.isUndone)
   }

@@ -1,6 +1,7 @@
-import { signal } from '@preact/signals'
+import { effect, signal } from '@preact/signals'
+import type { UnpackResponse } from '../../../api/configs.ts'
 import { upload } from '../../api/client.ts'
-import { mayWriteConfigs } from '../../api/me.ts'
+import { mayWriteConfigs, viewer } from '../../api/me.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError, readOnlyReason } from '../../components/error-toast.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
@@ -21,6 +22,12 @@ interface OpenedArchive extends ImportSource {
  */
 const archive = signal<OpenedArchive | undefined>(undefined)
 
+// The next user of the browser must not get the archive.
+effect(() => {
+  void viewer.value
+  archive.value = undefined
+})
+
 async function openArchive(file: File): Promise<void> {
   const params = { namespaceId: namespaceId.value }
   const { configs, others: skipped } = await upload('POST /configs/unpack', params, file)
@@ -28,7 +35,7 @@ async function openArchive(file: File): Promise<void> {
   archive.value = {
     number: (archive.value?.number ?? 0) + 1,
     name: file.name,
-    offers: configs,
+    offers: configs.map(toOffer),
     isArchive: true,
     isCut: false,
     skipped,
@@ -40,6 +47,10 @@ async function openArchive(file: File): Promise<void> {
       }
     },
   }
+}
+
+function toOffer(config: UnpackResponse['configs'][number]): ImportSource['offers'][number] {
+  return { ...config, ...config.about }
 }
 
 /** Imports configs from an archive exported by the console, `cairn config export` or Nacos. */
@@ -60,7 +71,7 @@ export function FromArchive() {
   const { skipped } = value
   return (
     <>
-      <ImportFlow key={value.number} title={texts.import} source={value}>
+      <ImportFlow key={`${value.number} ${namespaceId.value}`} title={texts.import} source={value}>
         <FileField />
       </ImportFlow>
       {skipped.length > 0 && (

@@ -5,7 +5,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { namespaceOptions } from '../../components/select.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
-import { cloneRequest, hasRenames, type CloneRequest } from '../config-list/clone-request.ts'
+import { findCloneRequest, hasRenames, type CloneRequest } from '../config-list/clone-request.ts'
 import { ImportFlow, ImportHeader } from './import-flow.tsx'
 import { namespaceReader } from './copy.ts'
 import { renameSource, type ImportSource } from './plan.ts'
@@ -17,10 +17,26 @@ export function FromNamespace() {
   const namespaces = otherNamespaces.value
   const { query } = currentRoute.value
   const requestedId = query.get('from')
-  const isCloning = query.has('chosen') && cloneRequest.value?.from === requestedId
-  const names = isCloning ? cloneRequest.value?.names : undefined
+  const chosen = query.get('chosen')
+  const request = useMemo(() => (chosen === null ? undefined : findCloneRequest(chosen)), [chosen])
+  if (chosen !== null && request?.from !== requestedId) {
+    return (
+      <>
+        <ImportHeader title={texts.compare} />
+        <section class="panel empty-page">
+          {texts.selectionGone}
+          <a
+            class="button small"
+            href={linkTo(['configs'], { namespace: requestedId ?? undefined })}
+          >
+            {texts.selectAgain}
+          </a>
+        </section>
+      </>
+    )
+  }
   // Only clones, which may be renamed, can come from the current namespace.
-  const sources = isCloning ? me.value?.namespaces : namespaces
+  const sources = request === undefined ? namespaces : me.value?.namespaces
   const from = sources?.find(({ id }) => id === requestedId) ?? namespaces[0]
   if (from === undefined) {
     return (
@@ -30,7 +46,7 @@ export function FromNamespace() {
       </>
     )
   }
-  return <NamespaceComparison key={from.id} from={from} names={names} />
+  return <NamespaceComparison key={`${from.id} ${chosen}`} from={from} names={request?.names} />
 }
 
 interface ComparisonProps {
@@ -49,14 +65,15 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })
   const source = useMemo((): ImportSource | undefined => {
     if (sourceQuery.value === undefined) return undefined
-    const { count, configs: offers } = sourceQuery.value
+    const { count, configs } = sourceQuery.value
+    const offers = configs.filter(({ isGrayOnly }) => !isGrayOnly)
     const only = names && new Set(names.keys())
     const other = { id, mayWrite: mayWriteConfigs, href, refetch: sourceQuery.refetch }
     const whole = {
       name,
       isArchive: false,
       offers,
-      isCut: count > offers.length,
+      isCut: count > configs.length,
       only,
       read: namespaceReader(id),
     }

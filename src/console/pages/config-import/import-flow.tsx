@@ -4,7 +4,6 @@ import { mayWriteConfigs, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { readOnlyReason } from '../../components/error-toast.ts'
-import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
@@ -13,15 +12,17 @@ import { configsTexts } from '../config-list/texts.ts'
 import { copyConfigs, copyProgress, namespaceReader, stopCopying } from './copy.ts'
 import { ConfigDiff } from './config-diff.tsx'
 import {
-  reverseStep,
   hasCipherConfigs,
   planConfigImport,
+  type ComparedRevisions,
   type ConfigImportPlan,
   type ImportSource,
   type ImportStep,
 } from './plan.ts'
 import { ImportSteps, type StepSelection } from './steps.tsx'
 import { importTexts } from './texts.ts'
+import { useComparison, type Comparison } from './use-comparison.ts'
+import { useRejections } from './use-rejections.ts'
 
 const NONE: ReadonlyMap<string, string> = new Map()
 const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0 }
@@ -50,7 +51,6 @@ export function ImportFlow({ title, source, children }: Props) {
     () => (configs === undefined ? EMPTY_PLAN : planConfigImport(source, configs)),
     [source, configs],
   )
-  const [failed, setFailed] = useState(NONE)
   const configKey = currentRoute.value.query.get('config')
   const selection = useSelection(source)
   const selected = plan.steps.filter(
@@ -59,20 +59,9 @@ export function ImportFlow({ title, source, children }: Props) {
       (configKey === null ? selection.isTicked(step) : step.key === configKey),
   )
   const replaced = selected.filter((step) => step.local !== undefined).length
-  const labels = source.isArchive ? texts.importing : texts.copying
-  const to = namespaceName.value
-  const copy = async (message: string): Promise<void> => {
-    const reason = message || labels.from(source.name)
-    setFailed(await copyConfigs(namespaceId.value, source, selected, reason, labels.done))
-    localQuery.refetch()
-  }
-  const hasSelection = selected.length > 0
-  const label = configKey === null ? labels.multiple(selected.length, to) : labels.single(to)
   const openStep = plan.steps.find(({ key }) => key === configKey)
-  const targets = [
-    ...reverseTargets(source, openStep),
-    ...(hasSelection ? [{ label, mayWrite: mayWriteConfigs.value, copy }] : []),
-  ]
+  const steps = { all: plan.steps, selected, openStep }
+  const { targets, problemOf, successes, review } = useCopying(source, steps, localQuery)
   const isTruncated = source.isCut || count > (configs?.length ?? 0)
   return (
     <>
@@ -96,13 +85,19 @@ export function ImportFlow({ title, source, children }: Props) {
             <SelectionNotice {...source} />
           </div>
           <QueryResult query={localQuery}>
-            {() => <ImportSteps {...{ plan, failed, choice: selection, source }} />}
+            {() => <ImportSteps {...{ plan, problemOf, choice: selection, source }} />}
           </QueryResult>
         </section>
       ) : (
         <QueryResult query={localQuery}>
           {() => (
-            <ConfigDiff key={configKey} name={configKey} source={source} reloadKey={configs}>
+            <ConfigDiff
+              key={`${configKey} ${successes}`}
+              name={configKey}
+              source={source}
+              problem={problemOf(configKey)}
+              onLoad={(revisions) => review(configKey, revisions)}
+            >
               {children}
             </ConfigDiff>
           )}
@@ -110,6 +105,67 @@ export function ImportFlow({ title, source, children }: Props) {
       )}
     </>
   )
+}
+
+interface Steps {
+  readonly all: readonly ImportStep[]
+  readonly selected: readonly ImportStep[]
+  /** The config whose diff is open. */
+  readonly openStep: ImportStep | undefined
+}
+
+interface Copying {
+  readonly targets: readonly Target[]
+  /** Returns why a config was not copied, or why it cannot be. */
+  readonly problemOf: (key: string) => string | undefined
+  /** Counts the copies that had no error. An open diff is loaded again after each. */
+  readonly successes: number
+  /** Records that the user is looking at a config's diff, which ends its error. */
+  readonly review: Comparison['review']
+}
+
+/** Returns the buttons that copy configs, and what their last use has left to show. */
+function useCopying(
+  source: ImportSource,
+  { all, selected, openStep }: Steps,
+  { value: localList, refetch }: ReturnType<typeof useLocalConfigs>,
+): Copying {
+  const texts = importTexts()
+  const comparison = useComparison(source, localList?.configs)
+  const [failed, setFailed] = useState(NONE)
+  const [successes, setSuccesses] = useState(0)
+  const finish = (errors: ReadonlyMap<string, string>): void => {
+    setFailed(errors)
+    if (errors.size === 0) setSuccesses((count) => count + 1)
+    refetch()
+  }
+  const labels = source.isArchive ? texts.importing : texts.copying
+  const copy = async (message: string): Promise<void> => {
+    const reason = message || labels.from(source.name)
+    const copies = selected.map((step) => ({ ...step, compared: comparison.revisionsOf(step.key) }))
+    finish(await copyConfigs(namespaceId.value, source, copies, reason, labels.done))
+  }
+  const to = namespaceName.value
+  const label = openStep === undefined ? labels.multiple(selected.length, to) : labels.single(to)
+  const targets = [
+    ...(openStep
+      ? reverseTargets(source, openStep, comparison.revisionsOf(openStep.key), finish)
+      : []),
+    ...(selected.length > 0 ? [{ label, mayWrite: mayWriteConfigs.value, copy }] : []),
+  ]
+  const review: Copying['review'] = (key, revisions) => {
+    comparison.review(key, revisions)
+    setFailed((before) => new Map([...before].filter(([other]) => other !== key)))
+    // The list must not be older than the diff, or the config would count as changed again.
+    refetch()
+  }
+  const rejections = useRejections(source, all)
+  const problemOf: Copying['problemOf'] = (key) => {
+    if (comparison.hasChanged(key)) return texts.hasChanged
+    const rejection = rejections.get(key)
+    return failed.get(key) ?? (rejection && texts.willBeRejected(rejection))
+  }
+  return { targets, problemOf, successes, review }
 }
 
 /**
@@ -132,9 +188,11 @@ function ReverseLink({ name, other }: ImportSource) {
  */
 function reverseTargets(
   { name, other }: ImportSource,
-  step: ImportStep | undefined,
+  step: ImportStep,
+  { source, target }: ComparedRevisions,
+  finish: (errors: ReadonlyMap<string, string>) => void,
 ): readonly Target[] {
-  if (other === undefined || step?.local === undefined) return []
+  if (other === undefined || step.local === undefined) return []
   const { id, mayWrite, refetch } = other
   const { copying } = importTexts()
   const copy = async (message: string): Promise<void> => {
@@ -142,11 +200,11 @@ function reverseTargets(
     const failed = await copyConfigs(
       id,
       { read: namespaceReader(namespaceId.value) },
-      [reverseStep(step)],
+      [{ ...step, offer: step.local, compared: { source: target, target: source } }],
       reason,
       copying.done,
     )
-    for (const error of failed.values()) toast(error)
+    finish(failed)
     refetch()
   }
   return [{ label: copying.single(name), mayWrite, copy }]

@@ -1,15 +1,27 @@
-import type { ConfigResponse, ConfigRow, ConfigText } from '../../../api/configs.ts'
+import type { ConfigAbout, ConfigResponse, ConfigRow, ConfigText } from '../../../api/configs.ts'
+import {
+  diffAttributes,
+  fillDetails,
+  NO_DETAILS,
+  type AttributeChange,
+  type SomeAttributes,
+} from '../config-list/attributes.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
 
 /** A config available for copying from another namespace or an archive. */
-type SourceEntry = Pick<ConfigRow, 'group' | 'name' | 'md5'> &
-  Partial<Pick<ConfigRow, 'at' | 'by' | 'isEncrypted'>> & {
+type SourceEntry = Pick<
+  ConfigRow,
+  'group' | 'name' | 'md5' | 'type' | 'description' | 'app' | 'labels'
+> &
+  Partial<Pick<ConfigRow, 'at' | 'by' | 'isEncrypted' | 'revision'>> & {
     /** The config's key (`group/name`) in the source, if the copy is renamed. */
     readonly originalKey?: string | undefined
   }
 
 /** The full content and metadata of a config in the import source. */
-interface SourceConfig {
+export interface SourceConfig {
+  /** Absent in an archive, which cannot change. */
+  readonly revision?: string
   readonly about: ConfigResponse['about']
   readonly published: Pick<
     ConfigText,
@@ -79,17 +91,33 @@ export interface ImportStep {
   readonly local: ConfigRow | undefined
 }
 
-/** A config to copy and the config that it replaces. */
+/** The revisions of a config that the user has compared. Each is '' if that side has none. */
+export interface ComparedRevisions {
+  readonly source: string
+  readonly target: string
+}
+
+/** A config to copy, provided that neither side has changed since the user compared them. */
 export type CopyOperation = Pick<ImportStep, 'key' | 'group' | 'name' | 'offer'> & {
-  readonly local: Pick<SourceEntry, 'md5'> | undefined
+  readonly compared: ComparedRevisions
 }
 
 /**
- * Swaps the source and target of a compared config, so that it is copied from the current namespace
- * to the import source.
+ * Returns the details that a copy gives to its target. The source's description, application and
+ * tags replace the target's. Where the source has none, as in an archive without metadata, the
+ * target keeps its own. It also keeps the details that only Nacos' API sets, because no list shows
+ * them. A new config gets all details of its source.
  */
-export function reverseStep({ key, group, name, offer, local }: ImportStep): CopyOperation {
-  return { key, group, name, offer: local, local: offer }
+export function copiedDetails(source: SomeAttributes, target: SomeAttributes | null): ConfigAbout {
+  if (target === null) return fillDetails(NO_DETAILS, source)
+  const { description, app, labels } = source
+  return fillDetails(fillDetails(NO_DETAILS, target), { description, app, labels })
+}
+
+/** Returns how a copy would change the format and the details of an existing config. */
+export function attributeChangesOf({ offer, local }: ImportStep): readonly AttributeChange[] {
+  if (offer === undefined || local === undefined) return []
+  return diffAttributes(local, { ...copiedDetails(offer, local), type: offer.type })
 }
 
 export interface ConfigImportPlan {
@@ -100,13 +128,17 @@ export interface ConfigImportPlan {
 
 export function planConfigImport(
   { offers, only, isArchive }: ImportSource,
-  localRows: readonly ConfigRow[],
+  allLocalRows: readonly ConfigRow[],
 ): ConfigImportPlan {
+  // A copy writes the formal release, and leaves gray releases alone.
+  const localRows = allLocalRows.filter(({ isGrayOnly }) => !isGrayOnly)
   const rows = new Map(localRows.map((row) => [configRowKey(row), row]))
   const sourceKeys = new Set(offers.map(configRowKey))
   const selected = offers.filter((offer) => only?.has(configRowKey(offer)) ?? true)
   const steps = selected.map((offer) => stepOf(offer, offer, rows.get(configRowKey(offer))))
-  const different = steps.filter((step) => step.local?.md5 !== step.offer?.md5)
+  const different = steps.filter(
+    (step) => step.local?.md5 !== step.offer?.md5 || attributeChangesOf(step).length > 0,
+  )
   const isFullComparison = only === undefined && !isArchive
   const localOnly = isFullComparison
     ? localRows.filter((row) => !sourceKeys.has(configRowKey(row)))

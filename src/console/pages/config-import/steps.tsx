@@ -3,7 +3,9 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { StatusBadge } from '../../components/state.tsx'
 import { Time } from '../../components/time.tsx'
 import { configsTexts } from '../config-list/texts.ts'
+import { describeAttributeChange } from '../config-detail/attribute-diff.tsx'
 import {
+  attributeChangesOf,
   isEncryptedStep,
   type ConfigImportPlan,
   type ImportSource,
@@ -19,13 +21,13 @@ export interface StepSelection {
 interface Props {
   readonly plan: ConfigImportPlan
   readonly source: ImportSource
-  /** Error messages of the configs that failed to copy, by config key. */
-  readonly failed: ReadonlyMap<string, string>
+  /** Returns why a config was not copied, or why it cannot be. */
+  readonly problemOf: (key: string) => string | undefined
   readonly choice: StepSelection
 }
 
 /** Lists the differing configs, with checkboxes to select those to copy. */
-export function ImportSteps({ plan, source, failed, choice }: Props) {
+export function ImportSteps({ plan, source, problemOf, choice }: Props) {
   const { isTicked, tick } = choice
   const texts = importTexts()
   const { steps } = plan
@@ -53,9 +55,11 @@ export function ImportSteps({ plan, source, failed, choice }: Props) {
         ]}
         items={steps}
         keyOf={({ key }) => key}
-        isHigh={({ offer }) => offer?.originalKey !== undefined}
+        isHigh={(step) =>
+          step.offer?.originalKey !== undefined || attributeChangesOf(step).length > 0
+        }
         row={(step) => (
-          <Row step={step} error={failed.get(step.key)} isTicked={isTicked(step)} tick={tick} />
+          <Row step={step} error={problemOf(step.key)} isTicked={isTicked(step)} tick={tick} />
         )}
       />
     </>
@@ -76,6 +80,7 @@ function Row({
   const texts = importTexts()
   const { key, group, name, offer, local } = step
   const { path, query } = currentRoute.value
+  const attributes = attributeChangesOf(step).map(describeAttributeChange).join(' · ')
   const compare = linkTo(path, { ...Object.fromEntries(query), config: key })
   return (
     <tr>
@@ -97,6 +102,11 @@ function Row({
         {offer?.originalKey !== undefined && (
           <p class="config-details quiet">{texts.renamedFrom(offer.originalKey)}</p>
         )}
+        {attributes !== '' && (
+          <p class="config-details quiet">
+            <span>{attributes}</span>
+          </p>
+        )}
       </td>
       <td>
         {error === undefined ? (
@@ -104,7 +114,9 @@ function Row({
             {local === undefined && <span class="tag">{texts.isMissing}</span>}
             {local !== undefined && offer !== undefined && (
               <span class="tag warn">
-                {isEncryptedStep(step) ? texts.isEncrypted : texts.isDifferent}
+                {isEncryptedStep(step) && local.md5 !== offer.md5
+                  ? texts.isEncrypted
+                  : texts.isDifferent}
               </span>
             )}
             {offer === undefined && <span class="tag">{texts.isLocalOnly}</span>}{' '}

@@ -13,7 +13,7 @@ export const importTexts = defineTexts(
       'Select a ZIP file exported from Cairn or Nacos. You can preview it before importing.',
     file: 'Select ZIP file…',
     skipped: (count: number) => `${plural(count, 'file', 'files')} skipped`,
-    skippedReason: 'Each config must be a non-empty file with the path GROUP/DATA_ID.',
+    skippedReason: 'Each config must be a non-empty UTF-8 file with the path GROUP/DATA_ID.',
     cipherWarning:
       'This archive has encrypted (cipher-) configs but no data keys, and Nacos exports such ' +
       'configs as plain text. To keep them encrypted, copy them with ' +
@@ -60,6 +60,10 @@ export const importTexts = defineTexts(
     count: (count: number, all: number) =>
       `${count === all ? '' : `${number(count)} of `}${plural(all, 'config', 'configs')}`,
     hasChanged: 'This config has changed since the comparison. Review it again.',
+    compareAgain: 'Compare again',
+    willBeRejected: (reason: string) => `This namespace will reject the config. ${reason}`,
+    selectionGone: 'This browser tab does not have the selection of configs for this clone.',
+    selectAgain: 'Select configs again',
     undoNote: 'Undo the clone or import',
     isUndone: 'Changes undone',
     progress: 'Progress',
@@ -79,7 +83,7 @@ export const importTexts = defineTexts(
     fileHint: '请选择从 Cairn 或 Nacos 导出的 ZIP 文件，导入前可以预览。',
     file: '上传文件…',
     skipped: (count) => `已跳过 ${number(count)} 个文件`,
-    skippedReason: '配置文件的路径必须是 GROUP/DATA_ID，且内容不能为空。',
+    skippedReason: '配置文件的路径必须是 GROUP/DATA_ID，编码必须是 UTF-8，且内容不能为空。',
     cipherWarning:
       '此压缩包含有 cipher- 配置，但没有数据密钥，且 Nacos 会以明文导出这类配置。如需保持加密，请使用“cairn import nacos --url URL”复制。',
     summary: ([added, other, localOnly], same) =>
@@ -117,6 +121,10 @@ export const importTexts = defineTexts(
     truncated: '每一侧只对比前 10,000 个配置。',
     count: (count, all) => `${count === all ? '' : `${number(count)} / `}${number(all)} 个配置`,
     hasChanged: '此配置在对比之后已被修改，请重新查看。',
+    compareAgain: '重新对比',
+    willBeRejected: (reason) => `此命名空间将拒绝该配置。${reason}`,
+    selectionGone: '当前浏览器标签页中没有此次克隆所选的配置。',
+    selectAgain: '重新选择配置',
     undoNote: '撤销克隆或导入',
     isUndone: '已撤销',
     progress: '进度',

@@ -1,29 +1,22 @@
 import { useState } from 'preact/hooks'
 import type { ConfigRow } from '../../../api/configs.ts'
-import { callRoute } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
+import { runBulkJob } from '../../components/bulk-job.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
+import { deleteConfig } from './delete-config.ts'
 import { hasGrayReleases } from './gray-releases.ts'
-import { sendGrayStop } from './publish.ts'
-import { clearConfigSelection } from './selection.ts'
+import { setConfigsSelected } from './selection.ts'
 import { configRowKey } from './sort-and-filter.ts'
-import { stopThenDelete } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
-
-/**
- * The maximum number of config IDs per delete request. The IDs are sent in the URL, which some
- * proxies limit to 4 KB.
- */
-const BATCH_SIZE = 200
 
 /**
  * A bulk delete dialog. The user must type the number of configs, because there is no bulk undo.
  */
 export function BulkDeleteDialog({
-  rows,
+  rows: selected,
   onClose,
 }: {
   rows: readonly ConfigRow[]
@@ -31,25 +24,16 @@ export function BulkDeleteDialog({
 }) {
   const texts = configsTexts()
   const [typed, setTyped] = useState('')
+  // The list behind the dialog is live, but the user confirms the configs as they were at first.
+  const [rows] = useState(selected)
   // The rows count only this member's clients.
   const clients = isClustered.value ? undefined : rows.reduce((sum, row) => sum + row.clients, 0)
   const remove = async (): Promise<void> => {
     const nsId = namespaceId.value
-    const releases = rows.flatMap(({ group, name, hasTrial, tags }) => {
-      const configId = { namespaceId: nsId, groupName: group, dataId: name }
-      const targets = [...(hasTrial ? [{ addresses: [] }] : []), ...tags.map((tag) => ({ tag }))]
-      return targets.map((target) => ({ configId, target }))
-    })
-    const { stopped, failure } = await stopThenDelete(
-      releases,
-      ({ configId, target }) => sendGrayStop(configId, target).then(() => [target]),
-      () => deleteInBatches(nsId, rows),
-    )
-    if (failure !== undefined) {
-      throw new Error(texts.failedAfterStop(stopped.length, userErrorMessage(failure.error)))
-    }
-    clearConfigSelection()
-    toast(texts.removedMany(rows.length))
+    const { done, error } = await runBulkJob(texts.remove, rows, (row) => deleteRow(nsId, row))
+    if (done.length === 0) throw new Error(error)
+    setConfigsSelected(done.map(configRowKey), false)
+    toast(`${texts.removedMany(done.length)}${error === undefined ? '' : ` · ${error}`}`)
   }
   return (
     <FormDialog
@@ -66,7 +50,7 @@ export function BulkDeleteDialog({
       </p>
       <ul class="offered" tabIndex={0} aria-label={texts.count(rows.length)}>
         {rows.map((row) => (
-          <li key={configRowKey(row)}>{row.name}</li>
+          <li key={configRowKey(row)}>{configRowKey(row)}</li>
         ))}
       </ul>
       <FormField
@@ -80,10 +64,14 @@ export function BulkDeleteDialog({
   )
 }
 
-async function deleteInBatches(nsId: string, rows: readonly ConfigRow[]): Promise<void> {
-  for (let at = 0; at < rows.length; at += BATCH_SIZE) {
-    const ids = rows.slice(at, at + BATCH_SIZE).map(({ id }) => id)
-    const params = { namespaceId: nsId, ids: ids.join(',') }
-    await callRoute('DELETE /nacos/v3/admin/cs/config/batch', params)
-  }
+/** Deletes one config. The message of an error names the config. */
+async function deleteRow(nsId: string, row: ConfigRow): Promise<void> {
+  const configId = { namespaceId: nsId, groupName: row.group, dataId: row.name }
+  const seen = { revision: row.revision, hasGray: hasGrayReleases(row) }
+  const { stopped, failure } = await deleteConfig(configId, seen).catch((error: unknown) => {
+    throw new Error(`${configRowKey(row)}: ${userErrorMessage(error)}`, { cause: error })
+  })
+  if (failure === undefined) return
+  const reason = configsTexts().failedAfterStop(stopped.length, userErrorMessage(failure.error))
+  throw new Error(`${configRowKey(row)}: ${reason}`)
 }

@@ -4,7 +4,7 @@ import { me } from '../../api/me.ts'
 import { goTo, namespaceId } from '../../foundation/router.ts'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { namespaceOptions } from '../../components/select.tsx'
-import { cloneRequest, hasRenames, type ConfigName } from './clone-request.ts'
+import { hasRenames, saveCloneRequest, type ConfigName } from './clone-request.ts'
 import { NAME_PATTERN } from './new-config.tsx'
 import { configRowKey } from './sort-and-filter.ts'
 import { configsTexts } from './texts.ts'
@@ -36,8 +36,8 @@ export function CloneDialog({
   const preview = async (values: FormValues): Promise<void> => {
     const names = readCloneNames(rows, values)
     if (values['to'] === from && !hasRenames(names)) throw new Error(texts.needsRename)
-    cloneRequest.value = { from, names }
-    goTo(['configs', 'compare'], { namespace: values['to'], from, chosen: String(rows.length) })
+    const chosen = saveCloneRequest({ from, names })
+    goTo(['configs', 'compare'], { namespace: values['to'], from, chosen })
   }
   return (
     <FormDialog

@@ -181,7 +181,11 @@ function Row({
   const { group, name, type, bytes, number: version, by, at, message, clients } = row
   const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
   const remove = async (): Promise<void> => {
-    if (await confirmAndDeleteConfig(configId, hasGrayReleases(row))) refetch()
+    await confirmAndDeleteConfig(configId, {
+      revision: row.revision,
+      hasGray: hasGrayReleases(row),
+    })
+    refetch()
   }
   return (
     <tr>
@@ -200,7 +204,9 @@ function Row({
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
-        {hasGrayReleases(row) && <span class="tag warn after">{texts.gray}</span>}
+        {hasGrayReleases(row) && (
+          <span class="tag warn after">{row.isGrayOnly ? texts.grayOnly : texts.gray}</span>
+        )}
         <RowDetails row={row} />
       </td>
       <td class="narrow quiet">{type}</td>
@@ -218,7 +224,9 @@ function Row({
       <td class="num">
         {mayWriteConfigs.value && (
           <Menu label={texts.menu(name)}>
-            <Button variant="small plain" text={texts.clone} onClick={() => onClone(row)} />
+            {!row.isGrayOnly && (
+              <Button variant="small plain" text={texts.clone} onClick={() => onClone(row)} />
+            )}
             <Button variant="small plain" text={texts.remove} onClick={remove} />
           </Menu>
         )}

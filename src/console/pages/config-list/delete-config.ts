@@ -4,35 +4,62 @@ import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
 import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
-import { fetchConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
+import {
+  changedSinceError,
+  configLabel,
+  fetchConfig,
+  sendConfigDelete,
+  type ConfigIdParams,
+} from './publish.ts'
 import { restartGrayReleases, revertConfig } from './revert.ts'
-import { stopThenDelete } from './stop-then-delete.ts'
+import { stopThenDelete, type DeletionOutcome } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
 
+/** What the user saw of a config when choosing to delete it. */
+interface SeenConfig {
+  readonly revision: string
+  readonly hasGray: boolean
+}
+
 /**
- * Deletes a config with its gray releases after confirmation, and offers an undo. Returns true if
- * it was deleted.
+ * Deletes a config with its gray releases, and returns what an undo needs. Throws if the config has
+ * changed since the user saw it, so that nobody deletes a colleague's change unawares.
  */
+export async function deleteConfig(
+  configId: ConfigIdParams,
+  { revision, hasGray }: SeenConfig,
+): Promise<DeletionOutcome<SavedGrayRelease> & { readonly before: ConfigResponse }> {
+  const before = await fetchConfig(configId)
+  // A config that somebody else has deleted needs no second deletion.
+  if (before.about === null) return { before, stopped: [] }
+  const releases = grayReleasesOf(before)
+  if (before.revision !== revision || (releases.length > 0 && !hasGray)) throw changedSinceError()
+  const outcome = await stopThenDelete(
+    releases,
+    (release) => stopGrayReleases(configId, [release]),
+    async () => {
+      if (before.published !== null) await sendConfigDelete(configId, revision)
+    },
+  )
+  return { ...outcome, before }
+}
+
+/** Deletes a config after confirmation, and offers an undo. Returns true if it was deleted. */
 export async function confirmAndDeleteConfig(
   configId: ConfigIdParams,
-  hasGray: boolean,
+  seen: SeenConfig,
 ): Promise<boolean> {
   const texts = configsTexts()
-  const name = configId.dataId
+  const name = configLabel(configId.groupName, configId.dataId)
   const impact = texts.removeText(await countClients(configId))
   const isConfirmed = await confirmDialog({
     title: texts.removeTitle(name),
-    text: hasGray ? `${impact} ${texts.stopsGray}` : impact,
+    text: seen.hasGray ? `${impact} ${texts.stopsGray}` : impact,
     confirmText: texts.remove,
   })
   if (!isConfirmed) return false
   const remove = async (): Promise<boolean> => {
-    const before = await fetchConfig(configId)
-    const { stopped, failure } = await stopThenDelete(
-      grayReleasesOf(before),
-      (release) => stopGrayReleases(configId, [release]),
-      () => sendConfigDelete(configId),
-    )
+    const { before, stopped, failure } = await deleteConfig(configId, seen)
     if (failure === undefined) {
       toast(texts.removed(name), () => void toastOnError(restore(configId, before, stopped)))
       return true
@@ -66,7 +93,7 @@ async function restore(
   stopped: readonly SavedGrayRelease[],
 ): Promise<void> {
   const texts = configsTexts()
-  await revertConfig(configId, before, '', texts.undone)
+  if (before.published !== null) await revertConfig(configId, before, undefined, texts.undone)
   await restartGrayReleases(configId, before, stopped)
-  toast(texts.restored(configId.dataId))
+  toast(texts.restored(configLabel(configId.groupName, configId.dataId)))
 }

@@ -41,7 +41,10 @@ export async function saveGrayRelease(
   return text === null ? undefined : { ...release, ...text }
 }
 
-/** Stops gray releases and returns them with their contents, for an undo. */
+/**
+ * Stops gray releases and returns them with their contents, for an undo. Throws if somebody has
+ * replaced one of them.
+ */
 export async function stopGrayReleases(
   configId: ConfigIdParams,
   releases: readonly GrayRelease[],
@@ -50,7 +53,7 @@ export async function stopGrayReleases(
   for (const release of releases) {
     const saved = await saveGrayRelease(configId, release)
     if (saved === undefined) continue
-    await sendGrayStop(configId, release.target)
+    await sendGrayStop(configId, release.target, { number: release.number })
     stopped.push(saved)
   }
   return stopped

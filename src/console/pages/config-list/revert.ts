@@ -1,38 +1,67 @@
-import type { ConfigResponse } from '../../../api/configs.ts'
-import { ApiRequestError } from '../../api/client.ts'
+import type { ConfigAbout, ConfigResponse } from '../../../api/configs.ts'
+import { diffAttributes, NO_DETAILS } from './attributes.ts'
 import type { SavedGrayRelease } from './gray-releases.ts'
-import { fetchConfig, postConfig, sendConfigDelete, type ConfigIdParams } from './publish.ts'
-import { configsTexts } from './texts.ts'
+import {
+  changedSinceError,
+  fetchConfig,
+  postConfig,
+  sendConfigDelete,
+  type ConfigIdParams,
+} from './publish.ts'
+
+/** What a publication has written. */
+export interface WrittenConfig {
+  readonly content: string
+  readonly type: string
+  readonly about: ConfigAbout
+}
 
 /**
- * Undoes a change to a config. The second argument is the config before the change: its content is
- * published again, or the config is deleted if it did not exist. `md5` is the content's MD5 after
- * the change, or '' after a deletion. Throws if the current MD5 differs from it.
+ * Undoes a change to a config: publishes it again as it was `before`, or deletes it if it did not
+ * exist. `after` is undefined if the change was a deletion.
+ *
+ * The undo ends only what the change began. It throws if somebody has changed the content or the
+ * format since. A later edit of the details stays, unless the undo would have to overwrite details.
+ * It then throws as well.
  */
 export async function revertConfig(
   configId: ConfigIdParams,
-  { published, about }: ConfigResponse,
-  md5: string,
+  before: Pick<ConfigResponse, 'published' | 'about'>,
+  after: WrittenConfig | undefined,
   message: string,
-  hasChangedAttributes: boolean = false,
 ): Promise<void> {
-  const current = await fetchConfig(configId)
-  if ((current.published?.md5 ?? '') !== md5)
-    throw new ApiRequestError(409, configsTexts().changedSince)
-  if (published === null) return sendConfigDelete(configId)
-  const { content, type, encryptedDataKey } = published
-  const attributes = hasChangedAttributes ? about : (current.about ?? about)
-  const old = { content, type, encryptedDataKey, about: attributes ?? undefined }
-  return postConfig(configId, { ...old, message, expectedMd5: md5 })
+  const { published, about: currentAbout, revision } = await fetchConfig(configId)
+  if (published?.content !== after?.content || published?.type !== after?.type)
+    throw changedSinceError()
+  const restoresDetails =
+    after !== undefined && (before.published === null || differ(before.about, after.about))
+  if (restoresDetails && differ(after.about, currentAbout)) throw changedSinceError()
+  if (before.published === null) {
+    if (published !== null) await sendConfigDelete(configId, revision)
+    return
+  }
+  const about = (restoresDetails ? before.about : (currentAbout ?? before.about)) ?? undefined
+  const condition = { expected: { revision }, expectedMd5: published?.md5 ?? '' }
+  await postConfig(configId, { ...before.published, about, message, ...condition })
+}
+
+function differ(a: ConfigAbout | null, b: ConfigAbout | null): boolean {
+  return diffAttributes(a ?? {}, b ?? {}).length > 0
 }
 
 /** Starts stopped gray releases again. Throws if another release has taken the place of one. */
 export async function restartGrayReleases(
   configId: ConfigIdParams,
-  { about }: ConfigResponse,
+  before: Pick<ConfigResponse, 'about'>,
   stopped: readonly SavedGrayRelease[],
 ): Promise<void> {
   for (const release of stopped) {
-    await postConfig(configId, { ...release, about: about ?? undefined, expectedMd5: '' })
+    const { about, revision } = await fetchConfig(configId)
+    await postConfig(configId, {
+      ...release,
+      about: { ...(about ?? before.about ?? NO_DETAILS), ...release.pendingAbout },
+      expected: { revision },
+      expectedMd5: '',
+    })
   }
 }

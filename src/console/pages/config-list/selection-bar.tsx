@@ -48,14 +48,21 @@ export function ConfigSelectionBar({ rows }: { rows: readonly ConfigRow[] }) {
   const [open, setOpen] = useState<'copy' | 'remove'>()
   const close = (): void => setOpen(undefined)
   if (rows.length === 0) return null
+  // A clone and an export hold only the formal release.
+  const published = rows.filter(({ isGrayOnly }) => !isGrayOnly)
   return (
     <div class="filters">
       <b>{texts.selected(rows.length)}</b>
-      {cloneTargets().length > 0 && <Button text={texts.clone} onClick={() => setOpen('copy')} />}
-      <Button text={texts.export} onClick={() => exportConfigs(rows.map(({ id }) => id))} />
+      {published.length < rows.length && <span class="quiet">{texts.omitsGrayOnly}</span>}
+      {published.length > 0 && cloneTargets().length > 0 && (
+        <Button text={texts.clone} onClick={() => setOpen('copy')} />
+      )}
+      {published.length > 0 && (
+        <Button text={texts.export} onClick={() => exportConfigs(published.map(({ id }) => id))} />
+      )}
       {mayWriteConfigs.value && <Button text={texts.removeAll} onClick={() => setOpen('remove')} />}
       <Button variant="plain" text={texts.clearSelection} onClick={clearConfigSelection} />
-      {open === 'copy' && <CloneDialog rows={rows} onClose={close} />}
+      {open === 'copy' && <CloneDialog rows={published} onClose={close} />}
       {open === 'remove' && <BulkDeleteDialog rows={rows} onClose={close} />}
     </div>
   )

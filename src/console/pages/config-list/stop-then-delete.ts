@@ -1,4 +1,4 @@
-interface DeletionOutcome<Stopped> {
+export interface DeletionOutcome<Stopped> {
   /** The gray releases that were stopped, even if a later step failed. */
   readonly stopped: readonly Stopped[]
   readonly failure?: { readonly error: unknown }

@@ -21,9 +21,15 @@ export async function submitNewNamespace({
     namespaceName: name,
     customNamespaceId: id,
     namespaceDesc: description,
+  }).catch((error: unknown) => {
+    throw isExistsError(error) ? new Error(namespacesTexts().exists(id), { cause: error }) : error
   })
   await loadMe()
   toast(namespacesTexts().created(name) + grants)
+}
+
+function isExistsError(error: unknown): boolean {
+  return error instanceof ApiRequestError && error.nacosCode === NAMESPACE_EXISTS
 }
 
 /** Returns a namespace with its stored name and description. Rejects with 404 if it has none. */
@@ -53,8 +59,7 @@ export async function submitNamespaceRename(
     )
   } catch (error) {
     // Nacos' API reports an existing namespace with status 400.
-    const exists = error instanceof ApiRequestError && error.nacosCode === NAMESPACE_EXISTS
-    throw exists ? new ApiRequestError(409, error.message, error) : error
+    throw isExistsError(error) ? new ApiRequestError(409, namespacesTexts().exists(id)) : error
   }
   await loadMe()
   toast(namespacesTexts().saved(name))

@@ -146,29 +146,37 @@ function NameFields({ name, description }: Pick<NamespaceListItem, 'name' | 'des
 function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
   const [typed, setTyped] = useState('')
-  const { id, name, services, configs } = space
+  const { id, name, services, configs, dnsAlias } = space
+  // The server refuses this case, so the user need not type the name to find that out.
+  const blockingAlias = services > 0 ? dnsAlias : undefined
   return (
     <FormDialog
       name="delete-namespace"
       isDestructive
       title={texts.removeTitle(name)}
       confirmText={texts.remove}
-      isReady={typed.trim() === name.trim()}
+      isReady={!blockingAlias && typed.trim() === name.trim()}
       save={() => submitNamespaceDelete(space).then(refetch)}
       onClose={onClose}
     >
       <p class="quiet mono">{id}</p>
-      {services + configs === 0 ? (
-        <p class="quiet">{texts.removeEmpty}</p>
+      {blockingAlias ? (
+        <p class="note bad">{texts.aliasBlocks(blockingAlias)}</p>
       ) : (
-        <p class="note warn">{texts.removeText(services, configs)}</p>
+        <>
+          {services + configs === 0 ? (
+            <p class="quiet">{texts.removeEmpty}</p>
+          ) : (
+            <p class="note warn">{texts.removeText(services, configs)}</p>
+          )}
+          <FormField
+            label={texts.typeName(name)}
+            spellcheck={false}
+            value={typed}
+            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          />
+        </>
       )}
-      <FormField
-        label={texts.typeName(name)}
-        spellcheck={false}
-        value={typed}
-        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-      />
     </FormDialog>
   )
 }

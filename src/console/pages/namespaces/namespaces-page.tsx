@@ -98,6 +98,7 @@ function Row({ space, isAdmin, setOpen }: CommonProps & { space: NamespaceListIt
         <a class="name" href={linkTo(['services'], { namespace: id })}>
           {name}
         </a>
+        {name !== id && <span class="only-narrow quiet mono long">{id}</span>}
         <span class="quiet narrow">{isCreated ? description : texts.unnamed}</span>
       </td>
       <td class="narrow">

@@ -14,11 +14,12 @@ export const namespacesTexts = defineTexts(
     strictIn: (name: string) => `Reject invalid configs in ${name}`,
     strictEnabled: (name: string) => `${name} now rejects configs with syntax errors`,
     strictDisabled: (name: string) => `${name} now accepts configs with syntax errors`,
-    unnamed: 'created implicitly by a client',
+    unnamed: 'has no name, and is listed while it has services or configs',
     more: (name: string) => `More actions for ${name}`,
     create: 'New namespace',
     submit: 'Create',
     created: (name: string) => `Namespace ${name} created`,
+    exists: (id: string) => `A namespace with the ID ${id} already exists. Choose another ID.`,
     nameRule: 'The characters @ # $ % ^ & * are not allowed.',
     idRule: 'Use only letters, digits, - and _.',
     idHint: 'Clients use this ID. Leave blank to generate one.',
@@ -44,6 +45,9 @@ export const namespacesTexts = defineTexts(
       `This namespace has ${plural(services, 'service', 'services')} and ` +
       `${plural(configs, 'config', 'configs')}. They remain available to clients, and the ` +
       'namespace stays listed under its ID. Only its name, description and settings are deleted.',
+    aliasBlocks: (alias: string) =>
+      `The DNS names of this namespace’s services use the alias ${alias}. To delete the ` +
+      'namespace, first remove the alias with “Set DNS alias”.',
     typeName: (name: string) => `Type ${name} to confirm`,
     grantsApply: (grants: string) => `Users with access to this ID: ${grants}`,
     removed: (name: string) => `Namespace ${name} deleted`,
@@ -63,11 +67,12 @@ export const namespacesTexts = defineTexts(
     strictIn: (name) => `${name}：拒绝有语法错误的配置`,
     strictEnabled: (name) => `${name} 将拒绝有语法错误的配置`,
     strictDisabled: (name) => `${name} 将接受有语法错误的配置`,
-    unnamed: '由客户端自动创建，尚未命名',
+    unnamed: '未命名，因仍有服务或配置而显示',
     more: (name) => `${name}：更多操作`,
     create: '新建命名空间',
     submit: '新建',
     created: (name) => `已创建命名空间 ${name}`,
+    exists: (id) => `ID 为 ${id} 的命名空间已存在，请使用其他 ID。`,
     nameRule: '不能包含 @ # $ % ^ & *。',
     idRule: '只能包含字母、数字、- 和 _。',
     idHint: '供客户端使用；留空则自动生成。',
@@ -90,6 +95,8 @@ export const namespacesTexts = defineTexts(
     removeText: (services, configs) =>
       `其中有 ${number(services)} 个服务和 ${number(configs)} 个配置。它们会保留，客户端仍可访问；` +
       '命名空间仍会以 ID 显示在列表中，仅删除其名称、描述和设置。',
+    aliasBlocks: (alias) =>
+      `此命名空间中服务的域名使用别名 ${alias}。如需删除命名空间，请先通过“设置 DNS 别名”移除别名。`,
     typeName: (name) => `请输入 ${name} 以确认删除`,
     grantsApply: (grants) => `可访问此 ID 的用户：${grants}`,
     removed: (name) => `已删除命名空间 ${name}`,

@@ -49,6 +49,9 @@ async function askMember(server: TestServer): Promise<void> {
   assert.deepEqual(await resolver.resolve4('orders.nacos'), [FIRST])
   const response = await fetch(`${server.url}/nacos/v1/ns/instance/list?serviceName=orders`)
   assert.match(await response.text(), /"healthy":true,"enabled":true/)
+  // The defaults of the two releases differ, but nobody has changed a setting.
+  const state = await fetch(`${server.url}/cairn/v1/cluster`)
+  assert.doesNotMatch(await state.text(), /setting_differs/)
 }
 
 async function expectProviders(expected: readonly string[]): Promise<void> {

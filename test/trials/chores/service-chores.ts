@@ -104,19 +104,13 @@ export const SERVICE_CHORES: readonly Chore[] = [
       return () => deployWeb(site)
     },
     slip: {
-      name: 'a drain without --nacos',
-      affects: ['spring', 'nacos1'],
-      topic: 'orders',
-      cause: /--nacos/,
-      async make(site) {
-        const output = site.enter(
-          'b',
-          `cairn instance drain orders ${PROVIDERS[site.web]}:8080 --wait`,
-        )
-        site.enter(site.web, 'systemctl stop nginx')
-        await sleep(WATCH_MS)
-        return { output, correct: () => deployWeb(site) }
-      },
+      name: 'a typo in the port',
+      affects: [],
+      cause: /does not exist|no instance|not found/i,
+      make: async (site) => ({
+        output: site.expectFailure('b', `cairn instance drain orders ${PROVIDERS[site.web]}:808`),
+        correct: () => deployWeb(site),
+      }),
     },
   },
   {
@@ -149,7 +143,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
         await rollBack(site)
         const stable = [site.web, 'tomcat'] as const
         const drains = stable.map(
-          (name) => `cairn instance drain orders ${PROVIDERS[name]}:8080 --nacos`,
+          (name) => `cairn instance drain orders ${PROVIDERS[name]}:8080`,
         )
         return {
           output: site.attempt('b', drains.join('\n')),
@@ -169,7 +163,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
       affects: [],
       cause: /does not exist|no instance/i,
       make: async (site) => ({
-        output: site.expectFailure('b', 'cairn host drain 10.0.0.210 --wait --keep'),
+        output: site.expectFailure('b', 'cairn host drain 10.0.0.210 --wait'),
         correct: () => reboot(site),
       }),
     },

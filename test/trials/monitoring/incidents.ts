@@ -63,8 +63,8 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
     size: 3,
     cause: () => cluster.run('service', 'delete', 'web-1', '--yes', '--accept-all'),
     words: /^ticket CairnDeletedNameInUse/,
-    // Each member names the author, although only one has written the deletion.
-    status: /(?:web-1\.nacos,\s+deleted\s+by\s[^]*){3}/,
+    // The members share one line only if each names the author, whom one of them has recorded.
+    status: /asking ns1, ns2, ns3 for a deleted name: web-1\.nacos,\s+deleted\s+by\s+root/,
     overview: /deleted_in_use/,
   },
   namespace: {

@@ -19,6 +19,8 @@ export interface WebhookJson {
   readonly lost: number
   readonly lastSent: string | null
   readonly fault: { readonly at: string; readonly reason: string } | null
+  /** The server's last test of the webhook, with its error. The other fields omit tests. */
+  readonly lastTest?: { readonly at: string; readonly fault: string | null } | undefined
 }
 
 export type WebhookTestResponse = { readonly taken: boolean; readonly fault: string | null }

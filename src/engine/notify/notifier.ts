@@ -15,7 +15,7 @@ import type { Registry } from '../registry/registry.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { EngineClock, EphemeralStore, Telemetry, Webhooks } from '../ports.ts'
-import type { WebhookStats } from './webhook-stats.ts'
+import type { WebhookStats, WebhookTest } from './webhook-stats.ts'
 import { WebhookSender } from './webhook-sender.ts'
 import { DELIVERY_TOPIC } from './delivery-coordinator.ts'
 import { OutageWatcher, type StatusSource } from './outage-watcher.ts'
@@ -139,6 +139,15 @@ export class WebhookNotifier implements Disposable {
     this.#dynamicWebhooks = webhooks
     // Wait for the settings, so that senders are first created after `restore`.
     if (this.#staticWebhooks !== undefined) this.#syncSenders()
+  }
+
+  recordTest(webhook: WebhookConfig, test: WebhookTest): void {
+    this.#senders.get(webhook.name)?.recordTest(webhook, test)
+  }
+
+  /** Retries a webhook's failed delivery without waiting for the end of its backoff. */
+  retryNow(name: string): void {
+    this.#senders.get(name)?.retryNow()
   }
 
   /** Handles a registry change. `by` is its author, if known. */

@@ -30,6 +30,8 @@ import type { WebhookNotifier } from './notifier.ts'
 
 /** Cluster query topic for collecting webhook delivery statistics. */
 const TOPIC = 'notify-counts'
+/** Topic of the one-way message that names a webhook which has passed a test. */
+const PASSED_TOPIC = 'notify-passed'
 /** Maximum number of webhooks created through the HTTP API. */
 const WEBHOOKS_MAX = 50
 
@@ -45,7 +47,7 @@ interface WebhookAdminDeps {
   readonly clock: Pick<EngineClock, 'wall'>
   readonly audit: Pick<Audit, 'write' | 'log'>
   /** The channel for cluster queries. Undefined on a standalone server. */
-  readonly queries: Pick<ClusterQueries, 'query' | 'handle'> | undefined
+  readonly queries: Pick<ClusterQueries, 'query' | 'handle' | 'notify' | 'others'> | undefined
   /** The networks that API-created webhooks may target. */
   readonly networks: readonly string[]
 }
@@ -71,6 +73,9 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
   constructor(deps: WebhookAdminDeps) {
     this.#deps = deps
     deps.queries?.handle(TOPIC, () => encodeWebhookStats(deps.notifier.stats))
+    deps.queries?.handle(PASSED_TOPIC, (name): undefined => {
+      deps.notifier.retryNow(name)
+    })
   }
 
   /**
@@ -115,7 +120,8 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
   }
 
   /**
-   * Sends a test notification from this member. Returns undefined if the webhook does not exist.
+   * Sends a test notification from this member, and remembers the result for `list`. Returns
+   * undefined if the webhook does not exist.
    */
   async test(
     grant: Grant<AdminAction>,
@@ -131,7 +137,20 @@ export class WebhookAdmin implements EntryConsumer<WebhookEntry> {
     const response = await sendSample(webhooks, hook, clock.wall())
     this.#testing.delete(name)
     void audit.log(grant, 'webhook_tried', name, 'done')
-    return { fault: redactedDeliveryError(hook, response) }
+    const fault = redactedDeliveryError(hook, response)
+    notifier.recordTest(hook, { at: clock.wall(), fault })
+    if (fault === undefined) this.#retryEverywhere(name)
+    return { fault }
+  }
+
+  /**
+   * Delivers the queued notifications of a receiver that works again. The next regular attempt may
+   * be minutes away, and any member may be the one that makes it.
+   */
+  #retryEverywhere(name: string): void {
+    const { notifier, queries } = this.#deps
+    notifier.retryNow(name)
+    for (const member of queries?.others ?? []) queries?.notify(member, PASSED_TOPIC, name)
   }
 
   read({ key, value }: EntryChange): WebhookEntry {

@@ -26,7 +26,7 @@ import { md5 } from '../../kernel/hash.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EngineClock, EphemeralStore, Telemetry, Webhooks } from '../ports.ts'
-import type { WebhookStats, WebhookFailure } from './webhook-stats.ts'
+import type { WebhookStats, WebhookFailure, WebhookTest } from './webhook-stats.ts'
 import { OutboxStore } from './outbox-store.ts'
 import { DeliveryCoordinator } from './delivery-coordinator.ts'
 
@@ -97,6 +97,7 @@ export class WebhookSender {
   #failed = 0
   #sentAt = 0
   #lastError: WebhookFailure | undefined
+  #lastTest: WebhookTest | undefined
 
   /**
    * `restored` holds the notifications that were pending at the last shutdown, by sequence number.
@@ -132,7 +133,9 @@ export class WebhookSender {
         ? { at: this.#start, text: WEBHOOK_DISABLED_MESSAGE }
         : this.#lastError
     const { offCause } = this.#webhook
-    return { name, sent, failed, dropped, waiting, sentAt: this.#sentAt, fault, offCause }
+    const sentAt = this.#sentAt
+    const lastTest = this.#lastTest
+    return { name, sent, failed, dropped, waiting, sentAt, fault, lastTest, offCause }
   }
 
   /**
@@ -140,15 +143,25 @@ export class WebhookSender {
    * changed.
    */
   reconfigure(webhook: WebhookConfig): void {
-    const { url, secret, template } = this.#webhook
-    const mayBeFixed =
-      url !== webhook.url || secret !== webhook.secret || template !== webhook.template
+    const mayBeFixed = !sendsSameRequests(this.#webhook, webhook)
+    if (mayBeFixed || webhook.isOff === true) this.#lastTest = undefined
     this.#webhook = webhook
     this.#accepts = eventFilter(webhook)
     if (!mayBeFixed) return
     this.#outbox.retryNow(this.#deps.clock.now())
     this.#throttledUntil = 0
     this.#warnOfTemplate()
+  }
+
+  /** Remembers a test of `tested`, unless the webhook was changed while the test ran. */
+  recordTest(tested: WebhookConfig, test: WebhookTest): void {
+    if (sendsSameRequests(this.#webhook, tested)) this.#lastTest = test
+  }
+
+  /** Ends the pause after a failed delivery, unless the receiver has asked for that pause. */
+  retryNow(): void {
+    const now = this.#deps.clock.now()
+    if (now >= this.#throttledUntil) this.#outbox.retryNow(now)
   }
 
   /** Deletes the stored notifications after the webhook has been removed. */
@@ -364,4 +377,8 @@ export class WebhookSender {
     this.#delivered.add(notifications.map((notification) => this.#markOf(notification)))
     return this.#coordinator.announce(notifications)
   }
+}
+
+function sendsSameRequests(a: WebhookConfig, b: WebhookConfig): boolean {
+  return a.url === b.url && a.secret === b.secret && a.template === b.template
 }

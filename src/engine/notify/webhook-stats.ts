@@ -13,6 +13,8 @@ export interface WebhookStats {
   readonly sentAt: number
   /** The latest error since the last successful delivery, if any. */
   readonly fault: WebhookFailure | undefined
+  /** The latest test message. Tests carry no notification, so the fields above omit them. */
+  readonly lastTest?: WebhookTest | undefined
   /** Why this server has disabled the webhook, if it has. */
   readonly offCause?: string | undefined
 }
@@ -23,6 +25,13 @@ export interface WebhookFailure {
   readonly text: string
 }
 
+export interface WebhookTest {
+  /** Wall-clock time at which the test ended. */
+  readonly at: number
+  /** The error, or undefined if the receiver accepted the message. */
+  readonly fault: string | undefined
+}
+
 export function encodeWebhookStats(stats: readonly WebhookStats[]): string {
   return JSON.stringify(stats)
 }
@@ -30,7 +39,7 @@ export function encodeWebhookStats(stats: readonly WebhookStats[]): string {
 /** Parses a peer's webhook statistics leniently, because the peer may run another version. */
 export function parseWebhookStats(text: string): readonly WebhookStats[] {
   return asObjects(parseJson(text)).map((json) => {
-    const { name, fault } = json
+    const { name, fault, lastTest } = json
     const numberOf = (key: string): number => Number(json[key]) || 0
     const { at, text: message } = asObject(fault)
     return {
@@ -41,8 +50,14 @@ export function parseWebhookStats(text: string): readonly WebhookStats[] {
       waiting: numberOf('waiting'),
       sentAt: numberOf('sentAt'),
       fault: fault === undefined ? undefined : { at: Number(at) || 0, text: asString(message) },
+      lastTest: lastTest === undefined ? undefined : parseWebhookTest(lastTest),
     }
   })
+}
+
+function parseWebhookTest(value: unknown): WebhookTest {
+  const { at, fault } = asObject(value)
+  return { at: Number(at) || 0, fault: fault === undefined ? undefined : asString(fault) }
 }
 
 /**
@@ -71,5 +86,6 @@ function merge(a: WebhookStats, b: WebhookStats): WebhookStats {
     waiting: Math.max(a.waiting, b.waiting),
     sentAt,
     fault: latest === undefined || latest.at < sentAt ? undefined : latest,
+    lastTest: (a.lastTest?.at ?? 0) > (b.lastTest?.at ?? 0) ? a.lastTest : b.lastTest,
   }
 }

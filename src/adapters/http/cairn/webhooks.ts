@@ -77,7 +77,7 @@ function webhookNotFound(name: string): CairnError {
 
 function webhookToJson({ hook, isStated, counts }: WebhookStatus): WebhookJson {
   const { name, url, template, secret, events, namespaces, names, remind } = hook
-  const { waiting, sent, failed, dropped, sentAt, fault } = counts
+  const { waiting, sent, failed, dropped, sentAt, fault, lastTest } = counts
   return {
     name,
     from: isStated ? 'settings' : 'http',
@@ -95,5 +95,6 @@ function webhookToJson({ hook, isStated, counts }: WebhookStatus): WebhookJson {
     lost: dropped,
     lastSent: sentAt === 0 ? null : isoDateOrNull(sentAt),
     fault: fault === undefined ? null : { at: isoDate(fault.at), reason: fault.text },
+    lastTest: lastTest && { at: isoDate(lastTest.at), fault: lastTest.fault ?? null },
   }
 }

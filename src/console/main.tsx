@@ -3,7 +3,7 @@ import { render } from 'preact'
 import type { ChangeJson } from '../api/history.ts'
 import { isSignedOut, onPermissionDenied } from './api/client.ts'
 import { disconnectedSince, startLiveUpdates, onLiveEvent } from './api/live.ts'
-import { adoptSession, loadMe, me, namespace, renewSession } from './api/me.ts'
+import { adoptSession, loadMe, me, namespace, renewSession, viewer } from './api/me.ts'
 import { isSessionExpired } from './api/session.ts'
 import { currentRoute, updateRouteQuery } from './foundation/router.ts'
 import { installClickShield } from './components/click-shield.tsx'
@@ -25,13 +25,15 @@ applyTheme()
 effect(() => {
   document.documentElement.lang = language.value === 'zh' ? 'zh-CN' : 'en'
 })
+// A user who cannot access the default namespace starts in the first accessible one. A user who
+// loses that access later stays on the page, which then says so.
+let viewerOfDefault: string | undefined
 effect(() => {
-  // A user who cannot access the default namespace starts in the first accessible one.
+  if (currentRoute.value.query.has('namespace')) return
   const [first] = me.value?.namespaces ?? []
-  const isNamed = currentRoute.value.query.has('namespace')
-  if (!isNamed && first !== undefined && namespace.value === undefined) {
+  if (namespace.value !== undefined) viewerOfDefault = viewer.value
+  else if (first !== undefined && viewer.value !== viewerOfDefault)
     updateRouteQuery({ namespace: first.id })
-  }
 })
 onPermissionDenied(loadMe)
 void loadSession()

@@ -2,6 +2,7 @@ import type { ComponentType } from 'preact'
 import type { Me } from '../api/administration.ts'
 import { me } from './api/me.ts'
 import { lazyPage } from './components/lazy-page.tsx'
+import type { ServerPermission } from './components/query-result.tsx'
 import { shellTexts } from './foundation/texts.ts'
 import type { IconName } from './components/icon.tsx'
 import { ChangesPage } from './pages/changes/changes-page.tsx'
@@ -63,8 +64,8 @@ export interface ConsolePage {
   readonly isSidebarOnly?: true
   /** Set if the page is listed under "Settings" in the menu. */
   readonly isSetting?: true
-  /** Set if only administrators may open the page, so that menus hide it from other users. */
-  readonly isAdminOnly?: true
+  /** The permission without which menus hide the page. Other pages need only a namespace. */
+  readonly needs?: ServerPermission
   /** Returns the count shown beside the page's name in the menu. */
   readonly count?: (namespace: Me['namespaces'][number]) => number
   /** The page's component. `path` holds the decoded route segments after the first. */
@@ -108,6 +109,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'records',
     key: 'r',
+    needs: 'records',
     isSidebarOnly: true,
     icon: 'list',
     name: () => shellTexts().records,
@@ -117,7 +119,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'cluster',
     key: 'm',
-    isAdminOnly: true,
+    needs: 'admin',
     icon: 'nodes',
     name: () => shellTexts().cluster,
     component: ClusterPage,
@@ -141,7 +143,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'people',
     key: 'p',
-    isAdminOnly: true,
+    needs: 'admin',
     isSetting: true,
     icon: 'people',
     name: () => shellTexts().accessControl,
@@ -150,7 +152,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'integrations',
     key: 'i',
-    isAdminOnly: true,
+    needs: 'admin',
     isSetting: true,
     icon: 'link',
     name: () => shellTexts().integrations,
@@ -159,7 +161,7 @@ export const PAGES: readonly ConsolePage[] = [
   {
     at: 'settings',
     key: 'e',
-    isAdminOnly: true,
+    needs: 'admin',
     isSetting: true,
     icon: 'sliders',
     name: () => shellTexts().settings,
@@ -169,5 +171,6 @@ export const PAGES: readonly ConsolePage[] = [
 
 /** Returns the pages that the current user may open, in menu order. */
 export function visiblePages(): readonly ConsolePage[] {
-  return PAGES.filter(({ isAdminOnly }) => isAdminOnly !== true || me.value?.isAdmin !== false)
+  const permitted = { admin: me.value?.isAdmin, records: me.value?.mayReadRecords }
+  return PAGES.filter(({ needs }) => needs === undefined || permitted[needs] !== false)
 }

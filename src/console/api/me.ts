@@ -8,6 +8,9 @@ import { isRenewalDue, saveSession, sessionSecret } from './session.ts'
 export const me = signal<Me | undefined>(undefined)
 export const meError = signal<ApiRequestError | undefined>(undefined)
 
+/** True while an anonymous user has the sign-in dialog open, and may still cancel it. */
+export const wantsSignIn = signal(false)
+
 /** The server version at the time this page was loaded. */
 const version = signal<string | undefined>(undefined)
 
@@ -66,19 +69,25 @@ export async function startSession(form: ApiParams): Promise<void> {
   batch(() => {
     saveSession(session)
     applyMe(answer, ++requestCount)
-    isSignedOut.value = false
+    closeSignInDialog()
   })
 }
 
 /** Closes the sign-in dialog if another tab has signed in meanwhile. */
 export async function adoptSession(): Promise<void> {
-  if (!isSignedOut.peek() || sessionSecret.peek() === undefined) return
+  const isAsking = isSignedOut.peek() || wantsSignIn.peek()
+  if (!isAsking || sessionSecret.peek() === undefined) return
   const response = await callRoute('GET /me').catch(() => undefined)
   if (response === undefined || response.name === null) return
   batch(() => {
     applyMe(response, ++requestCount)
-    isSignedOut.value = false
+    closeSignInDialog()
   })
+}
+
+function closeSignInDialog(): void {
+  isSignedOut.value = false
+  wantsSignIn.value = false
 }
 
 const RENEW_RETRY_MS = 1_000
@@ -107,7 +116,7 @@ export async function endSession(): Promise<void> {
   } finally {
     // Sign out in the browser even if the server failed to record it.
     me.value = undefined
-    isSignedOut.value = false
+    closeSignInDialog()
     saveSession(undefined)
     lastApplied = requestCount
     await loadMe()

@@ -1,8 +1,8 @@
 // The provider sends the browser back to the console's page, which passes the response on to the
 // server. Meanwhile the ticket stays in session storage, which no other origin can read or write.
 import { signal } from '@preact/signals'
-import { callRoute, isSignedOut } from './client.ts'
-import { loadMe, mustSignIn, startSession } from './me.ts'
+import { callRoute } from './client.ts'
+import { loadMe, mustSignIn, startSession, wantsSignIn } from './me.ts'
 
 const STORAGE_KEY = 'cairn.sso'
 /** The query that makes the console begin a single sign-on. */
@@ -22,7 +22,7 @@ export async function loadSession(): Promise<void> {
     ssoError.value = error instanceof Error ? error.message : String(error)
     await loadMe()
     // With anonymous access, only the dialog can show the reason.
-    if (!mustSignIn.peek()) isSignedOut.value = true
+    if (!mustSignIn.peek()) wantsSignIn.value = true
   }
 }
 

@@ -1,7 +1,7 @@
 import { ApiRequestError } from '../api/client.ts'
 import { describeServerError } from '../foundation/server-errors.ts'
 import { shellTexts } from '../foundation/texts.ts'
-import { toast } from '../foundation/toast.tsx'
+import { toastFailure } from '../foundation/toast.tsx'
 
 /** The user has declined a change. The empty message keeps a form open without an error. */
 export class CancelledError extends Error {}
@@ -12,7 +12,7 @@ export async function toastOnError(operation: Promise<unknown>): Promise<boolean
     await operation
     return true
   } catch (error) {
-    if (!(error instanceof CancelledError)) toast(userErrorMessage(error))
+    if (!(error instanceof CancelledError)) toastFailure(userErrorMessage(error))
     return false
   }
 }

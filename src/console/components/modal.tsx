@@ -6,6 +6,7 @@ interface Props {
   /** The ID of the dialog's heading. */
   readonly labelledBy: string
   readonly name?: string
+  readonly class?: string
   /** Receives the element, so that the parent can close it. */
   readonly dialogRef?: RefObject<HTMLDialogElement | null>
   /** Called when the user presses Escape. Preventing its default keeps the dialog open. */
@@ -18,7 +19,8 @@ interface Props {
  * A modal dialog that opens when it is mounted. A click confirms only what the user has read, so a
  * double click neither reaches a dialog that has just opened, nor goes on after one of its actions.
  */
-export function Modal({ labelledBy, name, dialogRef, onCancel, onClose, children }: Props) {
+export function Modal(props: Props) {
+  const { labelledBy, name, dialogRef, onCancel, onClose, children } = props
   const ownRef = useRef<HTMLDialogElement>(null)
   const dialog = dialogRef ?? ownRef
   useEffect(() => {
@@ -28,6 +30,7 @@ export function Modal({ labelledBy, name, dialogRef, onCancel, onClose, children
   return (
     <dialog
       ref={dialog}
+      class={props.class}
       data-name={name}
       aria-labelledby={labelledBy}
       onCancel={onCancel}

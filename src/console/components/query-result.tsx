@@ -1,5 +1,5 @@
-import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { createContext, type ComponentChildren } from 'preact'
+import { useContext, useEffect, useState } from 'preact/hooks'
 import { disconnectedSince } from '../api/live.ts'
 import type { QueryState } from '../api/use-query.ts'
 import { namespaceId } from '../foundation/router.ts'
@@ -9,6 +9,12 @@ import { Button } from './button.tsx'
 
 /** Delay before the loading skeleton appears, so that fast responses do not flash it. */
 const SKELETON_DELAY_MS = 300
+
+/** A permission that no role for a namespace includes. */
+export type ServerPermission = 'admin' | 'records'
+
+/** What the user should ask for after a denial. Undefined means the selected namespace. */
+export const NeededPermission = createContext<ServerPermission | undefined>(undefined)
 
 /** Renders a query's data, loading state or error, without affecting the rest of the page. */
 export function QueryResult<Data>({
@@ -39,13 +45,17 @@ export function QueryError({
   refusal: NonNullable<QueryState<unknown>['refusal']>
 }) {
   const texts = shellTexts()
+  const needed = useContext(NeededPermission)
   const { status } = refusal
   if (status === 401) return <p class="note">{texts.signInFirst}</p>
   if (status === 403) {
     return (
       <p class="note">
         <span>
-          <b>{texts.permissionDenied}</b> {texts.requestPermission(namespaceId.value)}
+          <b>{texts.permissionDenied}</b>{' '}
+          {needed === undefined
+            ? texts.requestPermission(namespaceId.value)
+            : texts.requestAccess[needed]}
         </span>
       </p>
     )

@@ -30,6 +30,9 @@ export const shellTexts = defineTexts(
     behind: 'Updating…',
     paused: 'Paused',
     starting: 'Connecting',
+    denied: 'No live updates',
+    accessRevoked: (namespace: string) =>
+      `Your permissions have changed. You no longer have access to namespace ${namespace}.`,
     disconnectedSince: (time: string) => `Disconnected since ${time}. Reconnecting…`,
     otherLanguage: '中文',
     theme: 'Toggle theme',
@@ -66,6 +69,10 @@ export const shellTexts = defineTexts(
     permissionDenied: 'Permission denied.',
     requestPermission: (namespace: string) =>
       `Ask an administrator for read permission on namespace ${namespace}.`,
+    requestAccess: {
+      admin: 'Only administrators can view this page.',
+      records: 'Ask an administrator for a role with a permission for these DNS records.',
+    },
     signInFirst: 'Sign in to view this page.',
     readOnly: 'You have read-only access.',
     noPage: 'Page not found.',
@@ -101,6 +108,8 @@ export const shellTexts = defineTexts(
     behind: '正在更新…',
     paused: '已暂停',
     starting: '连接中',
+    denied: '无实时更新',
+    accessRevoked: (namespace) => `你的权限已变更，无法再访问命名空间 ${namespace}。`,
     disconnectedSince: (time) => `${time} 起连接中断，正在重连…`,
     otherLanguage: 'English',
     theme: '切换主题',
@@ -135,6 +144,10 @@ export const shellTexts = defineTexts(
     loadFailed: '加载失败。',
     permissionDenied: '没有查看权限。',
     requestPermission: (namespace) => `请管理员授予命名空间 ${namespace} 的读取权限。`,
+    requestAccess: {
+      admin: '只有管理员可以查看此页面。',
+      records: '请管理员授予包含这些 DNS 记录权限的角色。',
+    },
     signInFirst: '请先登录。',
     readOnly: '当前用户只有只读权限。',
     noPage: '页面不存在。',

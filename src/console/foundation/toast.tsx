@@ -7,6 +7,7 @@ interface Toast {
   readonly at: readonly string[]
   readonly text: string
   readonly undo: (() => void) | undefined
+  readonly isFailure: boolean
 }
 
 /** How long a toast and its Undo button stay visible. */
@@ -17,8 +18,17 @@ let timer: ReturnType<typeof setTimeout> | undefined
 
 /** Shows a message at the bottom of the page, with an optional Undo button. */
 export function toast(text: string, undo?: () => void): void {
+  show({ text, undo, isFailure: false })
+}
+
+/** Shows that an action has failed. `undo` reverts the part of it that has succeeded. */
+export function toastFailure(text: string, undo?: () => void): void {
+  show({ text, undo, isFailure: true })
+}
+
+function show(message: Omit<Toast, 'at'>): void {
   clearTimeout(timer)
-  current.value = { at: currentRoute.value.path, text, undo }
+  current.value = { ...message, at: currentRoute.value.path }
   timer = setTimeout(dismiss, VISIBLE_MS)
 }
 
@@ -49,7 +59,7 @@ export function Toaster() {
   return (
     <div role="status">
       {value !== undefined && belongsToRoute(value.at, currentRoute.value.path) && (
-        <div class="toast">
+        <div class={value.isFailure ? 'toast failed' : 'toast'}>
           <span>{value.text}</span>
           {value.undo !== undefined && (
             <button type="button" data-key="u" aria-keyshortcuts="u" onClick={undo}>

@@ -1,6 +1,6 @@
 import { isSignedOut } from '../api/client.ts'
-import { me, meError, mustSignIn } from '../api/me.ts'
-import { SignInPage, ReauthDialog } from '../pages/sign-in/sign-in-page.tsx'
+import { me, meError, mustSignIn, wantsSignIn } from '../api/me.ts'
+import { SignInPage, SignInDialog, ReauthDialog } from '../pages/sign-in/sign-in-page.tsx'
 import { Shell } from './shell.tsx'
 
 /** The root component, which shows the console or the sign-in page. */
@@ -11,7 +11,7 @@ export function ConsoleApp() {
   return (
     <>
       <Shell />
-      {isSignedOut.value && <ReauthDialog />}
+      {isSignedOut.value ? <ReauthDialog /> : wantsSignIn.value && <SignInDialog />}
     </>
   )
 }

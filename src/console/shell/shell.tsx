@@ -1,10 +1,10 @@
 import { useEffect } from 'preact/hooks'
-import { liveness } from '../api/live.ts'
-import { isUpdated, me, meError, namespace, loadMe } from '../api/me.ts'
+import { isAccessRevoked, liveness } from '../api/live.ts'
+import { isUpdated, me, meError, namespace, loadMe, viewer, wantsSignIn } from '../api/me.ts'
 import { PAGES, visiblePages, type ConsolePage } from '../pages.tsx'
 import { cliCommand } from '../components/cli-command.ts'
 import { CairnLogo, Icon } from '../components/icon.tsx'
-import { QueryError } from '../components/query-result.tsx'
+import { NeededPermission, QueryError } from '../components/query-result.tsx'
 import { number } from '../i18n.ts'
 import { currentRoute, linkTo, namespaceId } from '../foundation/router.ts'
 import { focusPage } from './focus.ts'
@@ -51,6 +51,9 @@ export function Shell() {
     if (document.activeElement?.closest('.nav, .pill-nav, .top .find')) focusPage()
   }, [currentRoute.value.path.join('/')])
   useEffect(() => {
+    if (at === 'login' && viewer.value === '') wantsSignIn.value = true
+  }, [at])
+  useEffect(() => {
     document.title = [...path.toReversed().slice(0, 1), name, 'Cairn'].filter(Boolean).join(' · ')
   })
   return (
@@ -69,7 +72,9 @@ export function Shell() {
               <PageNotFound />
             ) : (
               // Remount per namespace, because selections and inputs belong to one namespace.
-              <page.component key={namespaceId.value} path={path} />
+              <NeededPermission.Provider key={namespaceId.value} value={page.needs}>
+                <page.component path={path} />
+              </NeededPermission.Provider>
             )}
           </main>
         </div>
@@ -202,6 +207,12 @@ function Warnings() {
           <span>
             <b>{texts.cannotSave}</b> {texts.stillWorks}
           </span>
+        </p>
+      )}
+      {isAccessRevoked.value && (
+        <p class="note warn above" role="alert">
+          <Icon name="warn" />
+          <span>{texts.accessRevoked(namespaceId.value)}</span>
         </p>
       )}
       {isUpdated.value && <UpdateBanner />}

@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks'
+import { isSignedOut } from '../api/client.ts'
 import { isPaused, liveness } from '../api/live.ts'
 import { isBehind } from '../api/staleness.ts'
-import { me, endSession } from '../api/me.ts'
 import { settleDrafts } from '../pages/config-detail/draft-storage.ts'
+import { me, endSession, wantsSignIn } from '../api/me.ts'
 import { ChangePasswordDialog } from '../pages/sign-in/change-password-dialog.tsx'
 import { signInTexts } from '../pages/sign-in/texts.ts'
 import { Button } from '../components/button.tsx'
@@ -35,9 +36,23 @@ export function TopBar() {
         <button type="button" class="icon turn" aria-label={texts.theme} onClick={toggleTheme}>
           <Icon name="theme" />
         </button>
+        <SignInButton />
         {name === '' ? <AppearanceMenu /> : <AccountMenu name={name} />}
       </div>
     </header>
+  )
+}
+
+/** Lets an anonymous user sign in while authentication covers only a part of the server. */
+function SignInButton() {
+  const { value } = me
+  if (value === undefined || value.name !== null || value.isOpen || isSignedOut.value) return null
+  return (
+    <Button
+      variant="small"
+      text={signInTexts().signIn}
+      onClick={() => (wantsSignIn.value = true)}
+    />
   )
 }
 

@@ -11,8 +11,9 @@ export const backupTexts = defineTexts(
     none: 'Daily backups are off. To get them, remove backup.time = "off" from the settings.',
     contents:
       'A download has the data, the zone files and the shared settings. It lacks TLS files and ' +
-      'the settings that hold secrets. To get those too, run sudo cairn backup FILE on the ' +
-      'server. To restore a backup, run sudo cairn restore FILE.',
+      'the settings that hold secrets, such as webhooks. To get those too, run sudo cairn backup ' +
+      'FILE on the server. To restore a backup, run sudo cairn restore FILE. Stop a standalone ' +
+      'server first, but keep the members of a cluster running.',
   },
   {
     title: '备份',
@@ -22,8 +23,8 @@ export const backupTexts = defineTexts(
     location: (count, directory) => `${directory} 中保留了 ${count} 个备份。`,
     none: '每日备份已关闭。如需开启，请从设置中删除 backup.time = "off"。',
     contents:
-      '下载的备份包含数据、区域文件和共享设置，不含 TLS 文件和带有密钥的设置。' +
+      '下载的备份包含数据、区域文件和共享设置，不含 TLS 文件和带有密钥的设置（如 Webhook）。' +
       '如需包含它们，请在服务器上运行 sudo cairn backup FILE。' +
-      '恢复备份请运行 sudo cairn restore FILE。',
+      '恢复备份请运行 sudo cairn restore FILE。单机部署需先停止服务，集群则保持各节点运行。',
   },
 )

@@ -2,7 +2,7 @@ import { signal } from '@preact/signals'
 import type { ConfigResponse } from '../../../api/configs.ts'
 import { callRoute, isStaleWrite } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
 import { revertConfig, type WrittenConfig } from '../config-list/revert.ts'
 import { copiedDetails, type CopyOperation, type ImportSource } from './plan.ts'
@@ -79,7 +79,8 @@ export async function copyConfigs(
     }
   }
   await runInBatches(steps, copyOne)
-  toast(
+  const report = failed.size === 0 ? toast : toastFailure
+  report(
     doneText(texts.count(copied.length, steps.length)),
     copied.length === 0 ? undefined : () => void undo(copied),
   )

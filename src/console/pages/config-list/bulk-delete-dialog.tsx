@@ -4,7 +4,7 @@ import { isClustered } from '../../api/me.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
 import { deleteConfig } from './delete-config.ts'
 import { hasGrayReleases } from './gray-releases.ts'
@@ -33,7 +33,8 @@ export function BulkDeleteDialog({
     const { done, error } = await runBulkJob(texts.remove, rows, (row) => deleteRow(nsId, row))
     if (done.length === 0) throw new Error(error)
     setConfigsSelected(done.map(configRowKey), false)
-    toast(`${texts.removedMany(done.length)}${error === undefined ? '' : ` · ${error}`}`)
+    if (error === undefined) toast(texts.removedMany(done.length))
+    else toastFailure(`${texts.removedMany(done.length)} · ${error}`)
   }
   return (
     <FormDialog

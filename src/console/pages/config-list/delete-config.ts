@@ -2,7 +2,7 @@ import type { ConfigResponse } from '../../../api/configs.ts'
 import { callRoute } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
 import {
   changedSinceError,
@@ -65,7 +65,7 @@ export async function confirmAndDeleteConfig(
       return true
     }
     const undo = (): void => void toastOnError(restartGrayReleases(configId, before, stopped))
-    toast(texts.failedAfterStop(stopped.length, userErrorMessage(failure.error)), undo)
+    toastFailure(texts.failedAfterStop(stopped.length, userErrorMessage(failure.error)), undo)
     return false
   }
   const removal = remove()

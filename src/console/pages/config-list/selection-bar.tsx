@@ -4,7 +4,7 @@ import { download } from '../../api/client.ts'
 import { mayWriteConfigs, otherNamespaces } from '../../api/me.ts'
 import { linkTo, namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toastFailure } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { CloneDialog, cloneTargets } from './clone-dialog.tsx'
 import { clearConfigSelection } from './selection.ts'
@@ -16,7 +16,7 @@ const IDS_MAX = 1_000
 
 /** Downloads a ZIP file of the given configs, or of the whole namespace if `ids` is empty. */
 function exportConfigs(ids: readonly string[]): void {
-  if (ids.length > IDS_MAX) return toast(configsTexts().tooMany(IDS_MAX))
+  if (ids.length > IDS_MAX) return toastFailure(configsTexts().tooMany(IDS_MAX))
   const params = { namespaceId: namespaceId.value, ids: ids.join(',') }
   void toastOnError(download('POST /configs/export', params))
 }

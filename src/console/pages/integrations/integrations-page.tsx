@@ -14,11 +14,12 @@ import { shortTime } from '../../components/time.tsx'
 import { number } from '../../i18n.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { shellTexts } from '../../foundation/texts.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { UnreachableMembers } from '../overview/unreachable-members.tsx'
 import { bridgeStateOf, describeBridgeErrors } from './bridge-state.ts'
 import { useBridges, useWebhooks } from './status.ts'
 import { integrationsTexts } from './texts.ts'
+import { webhookStateOf } from './webhook-state.ts'
 
 /** The number of errors listed per bridge. */
 const ERRORS_MAX = 5
@@ -27,6 +28,12 @@ const BRIDGE_ICONS = {
   incomplete: 'warn',
   disconnected: 'bad',
   unknown: 'off',
+} as const
+const WEBHOOK_ICONS = {
+  failing: 'bad',
+  delivering: 'well',
+  testPassed: 'well',
+  idle: 'off',
 } as const
 
 /** Shows the status of bridges and webhooks. */
@@ -135,7 +142,7 @@ function WebhooksPanel() {
                 ]}
               >
                 {webhooks.map((webhook) => (
-                  <WebhookRow key={webhook.name} webhook={webhook} />
+                  <WebhookRow key={webhook.name} webhook={webhook} refetch={query.refetch} />
                 ))}
               </DataTable>
               <UnreachableMembers members={silentMembers} />
@@ -147,9 +154,10 @@ function WebhooksPanel() {
   )
 }
 
-function WebhookRow({ webhook }: { webhook: WebhookJson }) {
+function WebhookRow({ webhook, refetch }: { webhook: WebhookJson; refetch: () => void }) {
   const texts = integrationsTexts()
-  const { name, server, fault, lastSent, sent, failed, waiting, lost } = webhook
+  const { name, server, fault, lastSent, lastTest, sent, failed, waiting, lost } = webhook
+  const state = webhookStateOf(webhook)
   return (
     <tr>
       <td class="tall">
@@ -157,7 +165,7 @@ function WebhookRow({ webhook }: { webhook: WebhookJson }) {
         <span class="under faint long">{server}</span>
       </td>
       <td class="tall long">
-        <WebhookStatus {...webhook} />
+        <StatusBadge icon={WEBHOOK_ICONS[state]} text={texts.webhookStates[state]} />
         {fault !== null && (
           <span class="under quiet">
             {shortTime(fault.at, true)}: {fault.reason}
@@ -165,6 +173,11 @@ function WebhookRow({ webhook }: { webhook: WebhookJson }) {
         )}
         {lastSent !== null && (
           <span class="under quiet">{texts.lastSent(shortTime(lastSent, true))}</span>
+        )}
+        {lastTest !== undefined && (
+          <span class="under quiet">
+            {texts.lastTest(shortTime(lastTest.at, true), lastTest.fault)}
+          </span>
         )}
       </td>
       {[sent, failed, waiting, lost].map((count) => (
@@ -175,22 +188,16 @@ function WebhookRow({ webhook }: { webhook: WebhookJson }) {
           variant="small"
           text={texts.test}
           label={texts.testLabel(name)}
-          onClick={() => toastOnError(testWebhook(name))}
+          onClick={() => toastOnError(testWebhook(name).then(refetch))}
         />
       </td>
     </tr>
   )
 }
 
-function WebhookStatus({ fault, lastSent }: WebhookJson) {
-  const texts = integrationsTexts()
-  if (fault !== null) return <StatusBadge icon="bad" text={texts.failing} />
-  if (lastSent === null) return <StatusBadge icon="off" text={texts.idle} />
-  return <StatusBadge icon="well" text={texts.delivering} />
-}
-
 async function testWebhook(name: string): Promise<void> {
   const texts = integrationsTexts()
   const { fault } = await callRoute('POST /webhooks/test', { name })
-  toast(fault === null ? texts.testPassed(name) : texts.testFailed(name, fault))
+  if (fault === null) toast(texts.testPassed(name))
+  else toastFailure(texts.testFailed(name, fault))
 }

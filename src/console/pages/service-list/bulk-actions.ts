@@ -3,7 +3,7 @@ import { callRoute } from '../../api/client.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmPreview, runGuardedJob } from '../../components/guard.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import {
   INVERSE_ACTION,
   sendInstanceAction,
@@ -87,5 +87,6 @@ async function run(
   const summary = texts.done[action](done.length) + note
   const rest = targets.length - done.length
   const text = rest === 0 ? summary : `${summary} ${texts.unchanged(rest)} ${error ?? ''}`
-  toast(text, done.length === 0 ? undefined : () => void run(done, INVERSE_ACTION[action]))
+  const report = error === undefined ? toast : toastFailure
+  report(text, done.length === 0 ? undefined : () => void run(done, INVERSE_ACTION[action]))
 }

@@ -1,10 +1,11 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { endSession, me } from '../../api/me.ts'
+import { endSession, me, wantsSignIn } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { shellTexts } from '../../foundation/texts.ts'
 import { toggleTheme } from '../../foundation/theme.ts'
 import { CairnLogo } from '../../components/icon.tsx'
+import { Modal } from '../../components/modal.tsx'
 import { language, setLanguage } from '../../i18n.ts'
 import { SignInIllustration } from './illustration.tsx'
 import { SignInForm } from './sign-in-form.tsx'
@@ -49,6 +50,30 @@ export function SignInPage() {
         <SignInIllustration />
       </aside>
     </div>
+  )
+}
+
+/** A sign-in dialog for an anonymous user who can also go on without signing in. */
+export function SignInDialog() {
+  const dialog = useRef<HTMLDialogElement>(null)
+  return (
+    <Modal
+      dialogRef={dialog}
+      class="sign-in"
+      labelledBy="sign-in"
+      onClose={() => (wantsSignIn.value = false)}
+    >
+      <SignInForm>
+        <h2 id="sign-in">{signInTexts().signIn}</h2>
+      </SignInForm>
+      <div class="actions">
+        <Button
+          variant="small plain"
+          text={shellTexts().cancel}
+          onClick={() => dialog.current?.close()}
+        />
+      </div>
+    </Modal>
   )
 }
 

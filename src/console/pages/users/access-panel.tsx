@@ -6,7 +6,7 @@ import type {
   User,
 } from '../../../api/administration.ts'
 import { callRoute } from '../../api/client.ts'
-import { loadMe, me, namespaceLabel, signIn } from '../../api/me.ts'
+import { loadMe, me, namespaceLabel, signIn, wantsSignIn } from '../../api/me.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, type FormValues } from '../../components/form-dialog.tsx'
@@ -14,6 +14,7 @@ import { namespaceOptions } from '../../components/select.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { NewPasswordFields } from '../sign-in/password-fields.tsx'
 import { ADMIN_ROLE_NAME, createUser } from './actions.ts'
+import { extendedBuiltInRoles } from './role-fields.tsx'
 import { RolePermissions } from './user-page.tsx'
 import { UsernameField } from './username-field.tsx'
 import { accessTexts } from './texts.ts'
@@ -32,6 +33,9 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
   const [open, setOpen] = useState<'close' | 'open'>()
   const { open: isOpen, closedNamespaces, anonymousRoles } = access
   const extraRoles = anonymousRoles.filter((role) => role !== 'metrics')
+  // Reading metrics is harmless, but an older release may have added permissions to that role.
+  const extended = new Set(extendedBuiltInRoles(roles).map(({ role }) => role))
+  const shownRoles = anonymousRoles.filter((role) => role !== 'metrics' || extended.has(role))
   const denied = recentAccesses(access.refused, access.now)
   const isEnforced = !isOpen && closedNamespaces === null && extraRoles.length === 0
   const close = () => setOpen('close')
@@ -55,10 +59,10 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
               ? texts.partly(closedNamespaces.map(namespaceLabel))
               : texts.enabled}
         </p>
-        {!isOpen && extraRoles.length > 0 && (
+        {!isOpen && shownRoles.length > 0 && (
           <div class="quiet">
             {texts.anonymous}
-            {extraRoles.map((role) => (
+            {shownRoles.map((role) => (
               <RolePermissions key={role} role={role} roles={roles} />
             ))}
           </div>
@@ -112,8 +116,9 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
     const label = scope === '' ? '' : namespaceLabel(scope)
     toast(isEnabling ? texts.isEnabled(label) : texts.isDisabled(label))
     await loadMe()
-    // An anonymous user now gets the sign-in page, so only administrators refetch.
+    // Only an anonymous user loses the right to see this page, and must sign in to go on.
     if (me.value?.isAdmin === true) refetch()
+    else wantsSignIn.value = true
   }
   return (
     <FormDialog

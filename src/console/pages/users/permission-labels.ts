@@ -42,14 +42,15 @@ const permissionTexts = defineTexts(
 )
 
 function englishTarget(subject: ResourcePattern['subject'], name: string): string {
-  if (subject === '*') return name === '*' ? 'all resources' : `resources matching ${name}`
+  if (subject === '*')
+    return name === '*' ? 'all services and configs' : `services and configs matching ${name}`
   const [singular, many] = subject === 'naming' ? ['service', 'services'] : ['config', 'configs']
   if (name === '*') return `all ${many}`
   return name.includes('*') ? `${many} matching ${name}` : `the ${singular} ${name}`
 }
 
 function chineseTarget(subject: ResourcePattern['subject'], name: string): string {
-  const noun = { naming: '服务', config: '配置', '*': '资源' }[subject]
+  const noun = { naming: '服务', config: '配置', '*': '服务和配置' }[subject]
   return name === '*' ? `所有${noun}` : `${noun} ${name}`
 }
 

@@ -74,6 +74,9 @@ const ROLE_LIST_ID = 'own-roles'
 
 function NewPermissionDialog({ roles, refetch, onClose }: Props & { onClose: () => void }) {
   const texts = usersTexts()
+  const [subject, setSubject] = useState('config')
+  // DNS records belong to the whole server, so they have neither a namespace nor a group.
+  const isForRecords = subject === 'record'
   const wildcardProps = {
     required: true,
     defaultValue: '*',
@@ -113,19 +116,28 @@ function NewPermissionDialog({ roles, refetch, onClose }: Props & { onClose: () 
       </label>
       <label class="asked">
         {texts.resource}
-        <select name="subject">
+        <select
+          name="subject"
+          value={subject}
+          onChange={({ currentTarget }) => setSubject(currentTarget.value)}
+        >
           <option value="config">{texts.configs}</option>
           <option value="naming">{texts.services}</option>
-          <option value="*">{texts.all}</option>
+          <option value="*">{texts.servicesAndConfigs}</option>
+          <option value="record">{texts.records}</option>
         </select>
       </label>
-      <label class="asked">
-        {texts.namespace}
-        <NamespaceSelect all={texts.allNamespaces} />
-      </label>
-      <FormField label={texts.group} name="group" {...wildcardProps} />
+      {!isForRecords && (
+        <>
+          <label class="asked">
+            {texts.namespace}
+            <NamespaceSelect all={texts.allNamespaces} />
+          </label>
+          <FormField label={texts.group} name="group" {...wildcardProps} />
+        </>
+      )}
       <FormField label={texts.namePattern} name="called" {...wildcardProps} />
-      <p class="faint">{texts.wildcardHint}</p>
+      <p class="faint">{isForRecords ? texts.recordsHint : texts.wildcardHint}</p>
     </FormDialog>
   )
 }
@@ -138,7 +150,8 @@ function permissionFromForm({
   called = '',
 }: FormValues): PermissionJson {
   return {
-    resource: `${namespace}:${group}:${subject}/${called}`,
+    resource:
+      subject === 'record' ? `record/${called}` : `${namespace}:${group}:${subject}/${called}`,
     action: action === 'rw' ? 'rw' : 'r',
   }
 }

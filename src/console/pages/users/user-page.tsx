@@ -158,12 +158,14 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
 export function RolePermissions({ role, roles }: { role: string; roles: readonly RoleJson[] }) {
   const texts = usersTexts()
   if (role === ADMIN_ROLE_NAME) return <>{texts.fullAccess}</>
-  if (role === 'metrics') return <>{texts.metrics}</>
   const permissions: readonly PermissionJson[] =
     roles.find((entry) => entry.role === role)?.rights ?? []
-  if (permissions.length === 0) return <span class="faint">{texts.noPermissions}</span>
+  const isMetrics = role === 'metrics'
+  if (permissions.length === 0 && !isMetrics)
+    return <span class="faint">{texts.noPermissions}</span>
   return (
     <>
+      {isMetrics && <div>{texts.metrics}</div>}
       {permissions.map((permission) => (
         <div key={permission.resource + permission.action}>{permissionLabel(permission)}</div>
       ))}

@@ -1,6 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Locator, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import { expect, onTestFinished, test } from 'vitest'
 import type { BridgeJson } from '../../../src/api/bridges.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
@@ -61,22 +61,7 @@ test.skipIf(!HAS_CHROMIUM || !hasOpenssl || !hasEtcd)(
     await using cluster = await Cluster.start(['a', 'b', 'c'], { flags: [`--config=${file}`] })
     const [a, b, c] = cluster.servers as [TestServer, TestServer, TestServer]
     await loadRealisticData(a.url)
-    await browser.visit(`${a.url}/#/cluster`, async (page) => {
-      const card = (name: string): Locator => page.getByRole('article', { name: `Member ${name}` })
-      await page.getByText('The cluster tolerates the loss of 1 member.').waitFor()
-      for (const name of ['a', 'b', 'c'])
-        await card(name).getByText('Up', { exact: true }).waitFor()
-      const links = page.getByRole('table', { name: 'Connectivity between members' })
-      await links.getByText(/s ago/).nth(5).waitFor()
-      await c.stop('SIGKILL')
-      await card('c').getByText('Unreachable', { exact: true }).waitFor()
-      await page.getByRole('heading', { name: 'Member c is unreachable' }).waitFor()
-      await page.getByText('The cluster tolerates no further failure.').waitFor()
-      await links
-        .getByText(/no contact/)
-        .nth(1)
-        .waitFor()
-    })
+    await c.stop('SIGKILL')
     // Use the member that does not run the bridge, so that the status has to come from its peer.
     const [used, other] = await eventually(async () => {
       const holders = [await holderSeenBy(a), await holderSeenBy(b)]

@@ -1,9 +1,12 @@
 import { formatAddress } from '../../kernel/address.ts'
 import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
-import type { RegistryService } from '../registry/state.ts'
+import { rolesOf } from '../registry/roles.ts'
+import type { RegistryService, ServiceRoles } from '../registry/state.ts'
+import type { AnswerPolicy } from './answer-policy.ts'
 import { deriveStatuses, isWithdrawn, worstStatusOf, type ServiceStatuses } from './name-status.ts'
 import { isPlainDegradation } from './reason-alerts.ts'
+import { VERDICT_KEY } from './source-verdict.ts'
 import type { StatusReason } from './status-reasons.ts'
 
 /** Why a service is degraded. It needs a person if it stays the same. */
@@ -20,6 +23,7 @@ export interface Degradation {
 export function findDegradation(
   service: RegistryService,
   statuses: ServiceStatuses,
+  policy: AnswerPolicy,
 ): Degradation | undefined {
   const reasons = listReasons(statuses)
   if (reasons.length === 0) return undefined
@@ -30,7 +34,8 @@ export function findDegradation(
     return { reason: 'some_unhealthy', address: formatAddress(ip, port) }
   }
   const hasDrain = list.some(({ drain }) => drain !== undefined)
-  const [reason] = hasDrain ? listReasonsWithoutDrains(service) : reasons
+  const remaining = hasDrain ? listReasonsWithoutDrains(service, policy) : reasons
+  const reason = reasons.find((each) => remaining.includes(each))
   return reason && { reason, address: '' }
 }
 
@@ -39,13 +44,39 @@ function listReasons(statuses: ServiceStatuses): readonly StatusReason[] {
   return statuses.flatMap(({ reasons }) => reasons).filter(isPlainDegradation)
 }
 
-function listReasonsWithoutDrains(service: RegistryService): readonly StatusReason[] {
+/** Lists the reasons that would remain if every drained instance were back in service. */
+function listReasonsWithoutDrains(
+  service: RegistryService,
+  policy: AnswerPolicy,
+): readonly StatusReason[] {
   const instances = Instances.of(service.instances.list.map(returnToService))
-  const context = { now: 0, isPublishable: () => true }
-  return listReasons(deriveStatuses({ ...service, instances }, context))
+  const roles = findRolesWithoutDrains(service)
+  const context = { now: 0, isPublishable: () => true, policy }
+  return listReasons(deriveStatuses({ ...service, instances, roles }, context))
 }
 
 function returnToService(instance: Instance): Instance {
   if (instance.drain === undefined) return instance
-  return { ...instance, enabled: true, healthy: true, drain: undefined, drains: undefined }
+  // The verdict of a bridge's source would still keep an imported instance out.
+  const metadata = new Map(instance.metadata)
+  metadata.delete(VERDICT_KEY)
+  return {
+    ...instance,
+    enabled: true,
+    healthy: true,
+    metadata,
+    drain: undefined,
+    drains: undefined,
+  }
+}
+
+/** A drained database server has no role while it is stopped, and will return as a replica. */
+function findRolesWithoutDrains(service: RegistryService): ServiceRoles | undefined {
+  const known = rolesOf(service)
+  if (known === undefined) return undefined
+  const roles = new Map(known)
+  for (const { key, drain } of service.instances.list) {
+    if (drain !== undefined && !roles.has(key)) roles.set(key, 'replica')
+  }
+  return roles
 }

@@ -9,6 +9,7 @@ import {
   type ServiceRef,
   type Snapshot,
 } from '../../core/registry/state.ts'
+import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { ServiceStatuses, Severity } from '../../core/routing/name-status.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
@@ -35,6 +36,7 @@ export interface ServiceSelection {
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf' | 'problems' | 'vanished'>
+  readonly answers: AnswerPolicy
 }
 
 /** Chooses the services that a metrics scrape names, without scanning the registry. */
@@ -76,10 +78,10 @@ export class ServiceHealthQueries {
   }
 
   #describe(ref: ServiceRef): ServiceSelection['services'][number] {
-    const { registry, nameStatuses } = this.#deps
+    const { registry, nameStatuses, answers } = this.#deps
     const service = findService(registry.snapshot, ref) ?? emptyService(ref)
     const statuses = nameStatuses.statusesOf(ref)
-    const degradation = findDegradation(service, statuses)
+    const degradation = findDegradation(service, statuses, answers)
     return { ref, statuses, counts: this.#count(service), degradation }
   }
 

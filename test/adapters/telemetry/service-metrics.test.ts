@@ -3,6 +3,7 @@ import { createMetrics } from '../../../src/adapters/telemetry/metrics.ts'
 import type { RegistryChange } from '../../../src/core/registry/changes.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { ServiceRef } from '../../../src/core/registry/state.ts'
+import { DEFAULT_POLICY } from '../../../src/core/routing/answer-policy.ts'
 import { ServiceHealthQueries } from '../../../src/engine/queries/service-health.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { instance, ref } from '../../core/registry/build.ts'
@@ -29,7 +30,11 @@ function isPublic({ name }: ServiceRef): boolean {
 
 function createIndex() {
   const { registry, clock, statuses } = new StatusFixture()
-  const index = new ServiceHealthQueries({ registry, nameStatuses: statuses })
+  const index = new ServiceHealthQueries({
+    registry,
+    nameStatuses: statuses,
+    answers: DEFAULT_POLICY,
+  })
   const names = (max: number, isVisible: (service: ServiceRef) => boolean = () => true) =>
     index
       .select(max, isVisible)

@@ -15,6 +15,7 @@ import type { AppliedChange } from '../../core/registry/changes.ts'
 import { isDubboConsumers } from '../../core/registry/clients.ts'
 import { routingOf } from '../../core/registry/routing.ts'
 import { findService, type ServiceRef, type Snapshot } from '../../core/registry/state.ts'
+import type { NameView } from '../../core/risks/name-view.ts'
 import { millis } from '../../kernel/brand.ts'
 import { evictOldest } from '../../kernel/evict-oldest.ts'
 import { RepeatedFailures } from '../../kernel/repeated-failures.ts'
@@ -96,8 +97,9 @@ export class DeletedNames implements Disposable {
 
   /** The names of dynamic updates come and go with their hosts, which needs no person. */
   onRecordChange({ name, type, to }: DescribedChange, by: string | undefined): void {
-    if (type === 'zone' || to !== '' || isZoneKeyAccount(by ?? '')) return
-    this.#add({ name, at: this.#deps.clock.wall(), by })
+    if (type === 'zone') return
+    if (to !== '') this.#forget(deletionKey(name))
+    else if (!isZoneKeyAccount(by ?? '')) this.#add({ name, at: this.#deps.clock.wall(), by })
   }
 
   /** Records that a Nacos client has asked for the instances of a service that does not exist. */
@@ -117,8 +119,7 @@ export class DeletedNames implements Disposable {
         if (entry === undefined) return []
         const { name } = entry.deletion
         const dnsName = typeof name === 'string' ? name : localNames.nameOf(name)
-        // The name may have other records, or have become an extra name.
-        if (view.lookup(dnsName).kind !== 'missing') return []
+        if (mayResolve(view, dnsName)) return []
         return [serverFault('deleted_in_use', '', this.#describe(dnsName, entry))]
       })
       .take(FAULTS_MAX)
@@ -206,4 +207,13 @@ export class DeletedNames implements Disposable {
     entry.clients.set(address, now)
     evictOldest(entry.clients, CLIENTS_MAX)
   }
+}
+
+/**
+ * A deleted name may have other records, or have become an extra name. Outside all zones, an
+ * upstream server may answer for it, but only if Cairn forwards the name.
+ */
+function mayResolve(view: NameView, name: string): boolean {
+  const { kind } = view.lookup(name)
+  return kind === 'outside' ? view.ruleOf(name) !== undefined : kind !== 'missing'
 }

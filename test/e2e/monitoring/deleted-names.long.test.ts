@@ -6,6 +6,7 @@ import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 const DELETED = [
   'nas.lan, deleted by 127.0.0.1, asked for by 127.0.0.9',
+  'printer.office, deleted by 127.0.0.1, asked for by 127.0.0.9',
   'pay.nacos, deleted by 127.0.0.1, asked for by 127.0.0.1',
   'shop.nacos, deleted by 127.0.0.1, asked for by 127.0.0.9',
   'web.nacos, deleted by 127.0.0.1, asked for by 127.0.0.9',
@@ -30,7 +31,7 @@ async function listDeleted(server: TestServer): Promise<readonly string[]> {
 function keepAsking(server: TestServer): Disposable {
   const dns = new DnsClient(server.dns, '127.0.0.1', '127.0.0.9')
   const timer = setInterval(() => {
-    for (const name of ['web.nacos', 'shop.nacos', 'nas.lan', 'typo.nacos'])
+    for (const name of ['web.nacos', 'shop.nacos', 'nas.lan', 'printer.office', 'typo.nacos'])
       dns.query(name, 'A').catch(ignore)
     sendRequest(`${server.url}/nacos/v1/ns/instance/list?serviceName=pay`)
       .then((response) => response.text())
@@ -51,6 +52,8 @@ test('a deleted name is a problem while clients ask for it, also after a restart
     await run(first, `service delete ${name} --yes --accept-all`)
   await run(first, 'service set cart names.shop= --accept-all')
   await run(first, 'record delete nas.lan --yes --accept-all')
+  await run(first, 'record add printer.office 10.0.0.6')
+  await run(first, 'record delete printer.office --yes --accept-all')
   {
     using _ = keepAsking(first)
     await eventually(async () => expect(await listDeleted(first)).toEqual(DELETED))
@@ -63,5 +66,5 @@ test('a deleted name is a problem while clients ask for it, also after a restart
   await eventually(async () => expect(await listDeleted(second)).toEqual(DELETED))
   await run(second, 'instance add web 127.0.0.2:80 --check none')
   await run(second, 'record add nas.lan 10.0.0.5')
-  await eventually(async () => expect(await listDeleted(second)).toEqual(DELETED.slice(1, 3)))
+  await eventually(async () => expect(await listDeleted(second)).toEqual(DELETED.slice(1, 4)))
 })

@@ -3,7 +3,7 @@ import { zoneKeyAccount } from '../../../src/core/auth/ids.ts'
 import { DeletedNames } from '../../../src/engine/queries/deleted-names.ts'
 import { SimClock } from '../../sim/clock.ts'
 
-function start({ mayReportAddresses = true } = {}) {
+function start({ mayReportAddresses = true, kind = 'missing', isForwarded = false } = {}) {
   const clock = new SimClock()
   const stored = new Set<string>()
   const state = { isAsked: true }
@@ -14,7 +14,9 @@ function start({ mayReportAddresses = true } = {}) {
     },
     zones: { watchQueries: () => () => (state.isAsked ? '10.0.0.1' : undefined) },
     registry: { onCommit: () => undefined },
-    localNames: { view: () => ({ lookup: () => ({ kind: 'missing' }) }) },
+    localNames: {
+      view: () => ({ lookup: () => ({ kind }), ruleOf: () => (isForwarded ? '.' : undefined) }),
+    },
     nameUses: {
       mayReportAddresses,
       describeCaller: (address: string) => ({ address, services: [] }),
@@ -22,11 +24,13 @@ function start({ mayReportAddresses = true } = {}) {
   } as never)
   const remove = (name: string, by = 'ann') =>
     names.onRecordChange({ name, type: 'A', from: '10.0.0.5', to: '' }, by)
+  const add = (name: string, by: string) =>
+    names.onRecordChange({ name, type: 'A', from: '', to: '10.0.0.5' }, by)
   const faultsAfter = (seconds: number) => {
     clock.pass(seconds * 1_000)
     return names.listFaults().map(({ detail }) => detail)
   }
-  return { stored, state, remove, faultsAfter }
+  return { stored, state, add, remove, faultsAfter }
 }
 
 test('the problem of a deleted name ends when its clients stop, and after a day', () => {
@@ -45,6 +49,24 @@ test('a name that a dynamic update has deleted is no problem', () => {
   const { remove, faultsAfter } = start()
   remove('laptop.lan.', zoneKeyAccount('dhcp'))
   expect(faultsAfter(10)).toEqual([])
+})
+
+test('a deletion is forgotten once the name has a record again', () => {
+  const { add, remove, faultsAfter } = start()
+  remove('laptop.lan.')
+  add('laptop.lan.', zoneKeyAccount('dhcp'))
+  remove('laptop.lan.', zoneKeyAccount('dhcp'))
+  expect(faultsAfter(10)).toEqual([])
+})
+
+test.each([
+  ['is outside all zones, and is not forwarded', { kind: 'outside' }, 1],
+  ['is forwarded', { kind: 'outside', isForwarded: true }, 0],
+  ['has other records', { kind: 'record' }, 0],
+])('a deleted name that %s is judged', (_title, options, faults) => {
+  const { remove, faultsAfter } = start(options)
+  remove('nas.lan.')
+  expect(faultsAfter(10)).toHaveLength(faults)
 })
 
 test('the problem names no client if administrators may not see addresses', () => {

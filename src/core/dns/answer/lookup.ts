@@ -206,8 +206,12 @@ export class NameLookup {
     if (this.isIncomplete && this.#mayAppear()) this.result = LOOKUP_RESULT.NOT_READY
     if (this.#onEmptyAnswer === undefined) return
     if (this.#isEmptyServiceName) this.#recordEmptyAnswer(key, view, length, labelAt, labelCount)
-    else if (this.result === LOOKUP_RESULT.NO_SUCH_NAME)
-      this.#onEmptyAnswer(this.#finder.hash(view, 0, length))
+    else if (this.#mayBeDeletedRecord) this.#onEmptyAnswer(this.#finder.hash(view, 0, length))
+  }
+
+  /** A record outside all zones leaves a name that is not local when it is deleted. */
+  get #mayBeDeletedRecord(): boolean {
+    return this.result === LOOKUP_RESULT.NO_SUCH_NAME || this.result === LOOKUP_RESULT.NOT_LOCAL
   }
 
   /** Makes the last name not local, so that the client is refused. */

@@ -157,7 +157,9 @@ export class HostQueries {
       const isLast = !list.some((other) => !isOnHost(other) && instanceStateOf(other) === 'well')
       const edit = (one: Instance): Instance => (isOnHost(one) ? { ...one, enabled: false } : one)
       const impact = listNamesAtRisk(this.#deps, service, { edit })
-      const hasNameDown = isLast || this.#deps.nameStatuses.statusesOf(ref).some(isDownByDrain)
+      // Another instance on the same host may still serve.
+      const hasHealthy = list.some((one) => instanceStateOf(one) === 'well')
+      const hasNameDown = !hasHealthy || this.#deps.nameStatuses.statusesOf(ref).some(isDownByDrain)
       for (const instance of local.slice(0, limit - instances.length)) {
         const state = instanceStateOf(instance)
         const reason = stateReasonOf(instance, wall)

@@ -107,6 +107,19 @@ test('a host tells that its drain leaves a routed name down', async () => {
   })
 })
 
+test('a drained instance leaves no name down while another one on its host serves', async () => {
+  await using http = new HttpFixture()
+  const addresses = '10.0.0.1:80,10.0.0.1:81'
+  await http.json(`PUT ${API}/service/policy?serviceName=orders&create=true&addresses=${addresses}`)
+  http.clock.pass(1_000)
+  await http.json(`POST ${API}/instance/drain?${FIRST}`)
+  expect(await http.text(`GET ${API}/host?ip=10.0.0.1`)).not.toContain('leavesNameDown')
+  await http.json(`POST ${API}/hosts/drain?ip=10.0.0.1&acceptAll=true`)
+  expect(await http.json(`GET ${API}/host?ip=10.0.0.1`)).toMatchObject({
+    instances: [{ leavesNameDown: true }, { leavesNameDown: true }],
+  })
+})
+
 test.each([
   ['an invalid address', 'addresses=10.0.0.1:80,10.0.0.300:80'],
   ['an address without a port', 'addresses=10.0.0.1'],

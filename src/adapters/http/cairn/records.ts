@@ -194,8 +194,11 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const edits = parseEdits({ ...typed, name, action, values: completed })
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, name, edits))
-      const labels = [typed.name, ...(isAlias ? values.slice(0, 1) : [])]
-      const doubts = labels.flatMap((label) => warnOfLabel(store.tree, grant, label))
+      const [target = ''] = isAlias ? values : []
+      const doubts = [
+        ...warnOfLabel(store.tree, grant, typed.name),
+        ...warnOfLabel(store.tree, grant, target, completed[0]),
+      ]
       const assess = assessorFor(deps, grant, risks, isDelete ? 'deletion' : 'edit')
       const outcome = await changes.edit(grant, name, {
         edits,
@@ -235,14 +238,15 @@ function readTarget(
   return aliasTargets.findServiceName(grant, namespace, text) ?? host
 }
 
-/** Returns a warning if a text is one label that could mean another host than `readName` takes. */
+/** Returns a warning if a text is one label that could mean another host than it is `taken` for. */
 function warnOfLabel(
   tree: RecordTree,
   grant: Grant<WriteRecords>,
   text: string,
+  taken = text,
 ): readonly ChangeWarning[] {
   if (!/^[\w-]+$/.test(text)) return []
-  const name = readName(tree, grant, text)
+  const name = readName(tree, grant, taken)
   const others = tree
     .listHosts(parseRecordName(text))
     .filter((host) => host !== name && grant.mayAccessRecords('read', host, false))

@@ -228,6 +228,11 @@ test("an alias's target of one label is an existing host, or else a service", as
   expect(await run('record', 'add', 'c.lan', 'ALIAS', 'orders')).toContain('ALIAS orders.nacos.')
   expect(await run('record', 'add', 'd.lan', 'pay')).toMatch(/CNAME pay\.\S+\.nacos\./)
   expect(await run('record', 'add', 'e.lan', 'cart')).toContain('several groups have a service')
+  await run('record', 'add', 'scope.lab', '10.0.0.7', '--short')
+  await run('record', 'add', 'orders.lab', '10.0.0.6', '--short=false')
+  expect(await run('record', 'add', 'f.lan', 'orders')).toContain(
+    'orders means orders.nacos. here, not orders.lab.',
+  )
 })
 
 test('the other names of a replaced address are offered the new one', async () => {

@@ -12,6 +12,10 @@ test.each<[Partial<ClusterProblemJson> & { code: string }, object]>([
     { path: ['records'], query: { search: 'crm.lan' }, subject: 'crm.lan' },
   ],
   [
+    { code: 'deleted_in_use', detail: 'orders.nacos, deleted by ann, asked for by 10.0.0.7' },
+    { path: ['dns'], query: { name: 'orders.nacos' }, subject: 'orders.nacos' },
+  ],
+  [
     { code: 'zone_unfinished', subjects: ['lan'] },
     { path: ['records'], subject: 'lan' },
   ],

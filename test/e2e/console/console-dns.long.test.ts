@@ -75,13 +75,20 @@ test.skipIf(!HAS_CHROMIUM)(
 test.skipIf(!HAS_CHROMIUM)(
   "the DNS page gives the cause at an alias's end, and follows records (skipped without Chromium)",
   async () => {
-    await using server = await TestServer.start({ flags: ['--dns.forward-zones=ad=127.0.0.1:9'] })
+    const folder = makeDirectory()
+    mkdirSync(join(folder, 'zones'))
+    const flags = ['--dns.forward-zones=ad=127.0.0.1:9']
+    await using server = await TestServer.start({ flags }, folder)
     const api = new NacosApi(server.url)
     const add = (name: string, value: string) =>
       api.call('POST', `/cairn/v1/record?name=${name}&values=${value}&acceptAll=true`)
     await add('mail.corp.example', 'ghs.googlehosted.com')
     await add('l1.corp.example', 'l2.corp.example')
     await add('l2.corp.example', 'l1.corp.example')
+    await add('nas.good.example', '10.0.0.8')
+    await add('files.corp.example', 'nas.good.example')
+    writeFileSync(join(folder, 'zones', 'good.example.zone'), GOOD)
+    server.signal('SIGHUP')
     await browser.visit(`${server.url}/#/dns?name=l1.corp.example`, async (page) => {
       const answer = page.getByRole('region', { name: 'Answer' })
       await answer.getByText(/chain loops at l1.corp.example/).waitFor()
@@ -89,6 +96,11 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.goto(`${server.url}/#/dns?name=mail.corp.example`)
       await answer.getByText(/ghs.googlehosted.com.*no forwarders are configured/).waitFor()
       expect(await answer.innerText()).not.toContain('special-use')
+
+      await page.goto(`${server.url}/#/dns?name=nas.good.example`)
+      await answer.getByText(/the zone good.example. hides the stored record/).waitFor()
+      await page.goto(`${server.url}/#/dns?name=files.corp.example`)
+      await answer.getByText(/target nas.good.example.*hides the stored record/).waitFor()
 
       await page.goto(`${server.url}/#/dns?name=new.corp.example`)
       await answer.getByText(/no forwarders are configured/).waitFor()

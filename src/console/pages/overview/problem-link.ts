@@ -20,11 +20,12 @@ export function problemLinkOf(problem: ClusterProblemJson): ProblemLink {
   const { code, area, subjects, members, detail = '', services: [service] = [] } = problem
   const subject = subjects[0] ?? members[0]
   if (code === 'host_down') return { path: ['hosts', ...subjects], subject }
-  if (code === 'alias_broken' || code === 'delegation_unforwarded') {
-    // These problems have no subjects. Their detail lists the names, as in `a.lan, b.lan`.
-    const [name = ''] = detail.split(/[, ]/)
-    return { path: ['records'], query: { search: name }, subject: name }
-  }
+  // The next problems have no subjects. Their detail begins with a name, as in `a.lan, b.lan`.
+  const [first = ''] = detail.split(/[, ]/)
+  if (code === 'alias_broken' || code === 'delegation_unforwarded')
+    return { path: ['records'], query: { search: first }, subject: first }
+  // The name was that of a record or of a service, and the DNS page explains both.
+  if (code === 'deleted_in_use') return { path: ['dns'], query: { name: first }, subject: first }
   if (area === 'service' && service !== undefined) {
     const { namespace, group, name } = service
     return { path: ['services', group, name], query: { namespace }, subject: subjects[0] ?? name }

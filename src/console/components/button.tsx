@@ -1,3 +1,5 @@
+import { shieldLastClick } from './click-shield.tsx'
+
 interface Props {
   readonly text: string
   /** CSS classes in addition to `button`, such as `small plain`. */
@@ -6,7 +8,10 @@ interface Props {
   readonly label?: string
   /** If set, disables the button and is shown as its tooltip. */
   readonly disabledReason?: string | undefined
-  /** For a button that takes the place of its opposite, which a double click must not undo. */
+  /**
+   * For a button that acts at once, and whose place another then takes: its opposite, or the same
+   * button of the next row. A double click must not reach that one.
+   */
   readonly ignoresSecondClick?: boolean
   readonly onClick: () => unknown
 }
@@ -26,9 +31,11 @@ export function Button({
       aria-label={label}
       aria-disabled={disabledReason === undefined ? undefined : true}
       title={disabledReason}
-      onClick={({ detail }) =>
-        disabledReason === undefined && !(ignoresSecondClick && detail > 1) && onClick()
-      }
+      onClick={() => {
+        if (disabledReason !== undefined) return
+        if (ignoresSecondClick) shieldLastClick()
+        onClick()
+      }}
     >
       {text}
     </button>

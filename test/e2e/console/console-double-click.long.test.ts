@@ -64,6 +64,14 @@ const CONFIRMATIONS: Readonly<Record<string, Confirmation>> = {
     confirm: 'Delete',
     writes: ['DELETE key'],
   },
+  'a zone with records': {
+    prepare: ['POST /cairn/v1/zone?name=old.lan', record('nas.old.lan', '10.0.0.2')],
+    route: '#/records',
+    opens: ['Delete the zone old.lan'],
+    confirm: 'Delete the records too',
+    next: 'This deletes 1 record set.',
+    writes: [],
+  },
   'a service': {
     prepare: [instance('old', '127.0.1.1')],
     route: `${SERVICES}/old`,
@@ -174,6 +182,50 @@ const CONFIRMATIONS: Readonly<Record<string, Confirmation>> = {
   },
 }
 
+/** A button that acts without a dialog, and whose place another action then takes. */
+interface DirectAction extends Pick<Confirmation, 'prepare' | 'route' | 'before' | 'writes'> {
+  readonly click: string | RegExp
+}
+
+const DIRECT_ACTIONS: Readonly<Record<string, DirectAction>> = {
+  'a role of a user who has another': {
+    prepare: [
+      'POST /cairn/v1/users?username=two&role=reader@public',
+      'POST /cairn/v1/roles/users?username=two&role=writer@public',
+    ],
+    route: '#/people/two',
+    click: /^Revoke/,
+    writes: ['DELETE users'],
+  },
+  'a permission of a role that has another': {
+    prepare: ['a', 'b'].map(
+      (name) => `POST /cairn/v1/roles/rights?role=own&action=r&resource=public:*:config/${name}`,
+    ),
+    route: '#/people',
+    click: /^Revoke/,
+    writes: ['DELETE rights'],
+  },
+  'one of two gray releases': {
+    prepare: [config('grays'), config('grays', '&tag=blue'), config('grays', '&tag=green')],
+    route: '#/configs/G/grays',
+    click: /^Stop/,
+    writes: ['DELETE config'],
+  },
+  'Review, which becomes Publish': {
+    prepare: [config('reviewed')],
+    route: '#/configs/G/reviewed',
+    before: (page) => write(page, '2'),
+    click: 'Review 1 change',
+    writes: [],
+  },
+  'Drain, which becomes Return to service': {
+    prepare: [instance('pair', '127.0.5.1', EPHEMERAL), instance('pair', '127.0.5.2', EPHEMERAL)],
+    route: `${SERVICES}/pair`,
+    click: 'Drain',
+    writes: ['POST drain'],
+  },
+}
+
 /** Browser code that records what each click has hit. */
 const RECORD_CLICKS = `addEventListener('click', ({ target }) => {
   globalThis.hits?.push(target.matches('.click-shield') ? 'nothing' : target.textContent)
@@ -231,19 +283,25 @@ describe.skipIf(!HAS_CHROMIUM)('double clicks (skipped without Chromium)', () =>
     return { url: server.url, page, sent: watchWrites(page), [Symbol.asyncDispose]: stop }
   })
 
+  /** Prepares the data of a case, and loads its page. */
+  async function load(name: string, { prepare, route, before }: DirectAction | Confirmation) {
+    const { url, page, sent } = site()
+    for (const request of prepare) {
+      const [method = '', path = ''] = request.split(' ')
+      await new NacosApi(url).call(method, path)
+    }
+    // A new query string reloads the page.
+    await page.goto(`${url}/?${encodeURIComponent(name)}${route}`)
+    sent.length = 0
+    await before?.(page)
+  }
+
   test.for(Object.entries(CONFIRMATIONS))(
     'only the first click acts on %s',
     async ([name, confirmation]) => {
-      const { prepare, route, before, opens, fill, confirm, next, writes } = confirmation
-      const { url, page, sent } = site()
-      for (const request of prepare) {
-        const [method = '', path = ''] = request.split(' ')
-        await new NacosApi(url).call(method, path)
-      }
-      // A new query string reloads the page.
-      await page.goto(`${url}/?${encodeURIComponent(name)}${route}`)
-      sent.length = 0
-      await before?.(page)
+      const { opens, fill, confirm, next, writes } = confirmation
+      const { page, sent } = site()
+      await load(name, confirmation)
       for (const label of opens.slice(0, -1)) await button(page, label).click()
       const dialog = page.locator('dialog')
       const opener = button(page, opens.at(-1) ?? '')
@@ -259,6 +317,17 @@ describe.skipIf(!HAS_CHROMIUM)('double clicks (skipped without Chromium)', () =>
       await expect.poll(() => sent).toEqual(writes)
       expect(await dialog.count()).toBe(next === undefined ? 0 : 1)
       expect(browser.takeErrors()).toEqual([])
+    },
+  )
+
+  test.for(Object.entries(DIRECT_ACTIONS))(
+    'only the first click acts on %s',
+    async ([name, action]) => {
+      const { page, sent } = site()
+      await load(name, action)
+      const expectWrites = (): Promise<void> => expect.poll(() => sent).toEqual(action.writes)
+      await doubleClick(page, button(page, action.click).first(), expectWrites)
+      await expectWrites()
     },
   )
 })

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { mayWriteConfigs, viewer } from '../../api/me.ts'
 import { deferredGoTo, goTo, linkTo, namespaceId } from '../../foundation/router.ts'
+import { shieldLastClick } from '../../components/click-shield.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { isTyping } from '../../foundation/is-typing.ts'
 import { shellTexts } from '../../foundation/texts.ts'
@@ -193,8 +194,11 @@ function Actions({ editor, tab }: { editor: ConfigEditor; tab: Tab }) {
         class="button main"
         aria-disabled={!isReady || (isReview && isEmpty)}
         title={reason}
-        // The second click of a double click on "Review" must not publish.
-        onClick={({ detail }) => detail < 2 && void advance()}
+        onClick={() => {
+          // The second click of a double click on "Review" must not publish.
+          shieldLastClick()
+          void advance()
+        }}
       >
         {phase === 'publishing'
           ? texts.publishing

@@ -76,6 +76,7 @@ function GrayBanner({ editor, release, onPromote }: BannerProps) {
               variant="small"
               text={texts.stop}
               label={texts.stopVersion(version)}
+              ignoresSecondClick
               onClick={() => toastOnError(stop(editor, release))}
             />
             <Button variant="small" text={texts.promote} onClick={onPromote} />

@@ -60,6 +60,7 @@ function Row({ role: { role, rights, users }, refetch }: { role: RoleJson; refet
               variant="small plain"
               text={texts.revoke}
               label={texts.revokePermission(permissionLabel(permission))}
+              ignoresSecondClick
               onClick={() => submitPermissionRevoke(role, permission, refetch)}
             />
           </div>

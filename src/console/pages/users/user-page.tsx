@@ -133,6 +133,7 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
                   variant="small plain"
                   text={texts.revoke}
                   label={texts.revokeRole(role)}
+                  ignoresSecondClick
                   onClick={() => submitRoleRevoke(name, role, refetch)}
                 />
               </td>

@@ -101,6 +101,8 @@ export interface ConfigRow extends ReleaseInfo {
   readonly isGrayOnly?: true | undefined
   readonly clients: number
   readonly hasTrial: boolean
+  /** The version number of the newest gray release, which is 0 for old ones. Absent if none. */
+  readonly newestGray?: number | undefined
   /** The tags of the config's tagged releases, sorted. */
   readonly tags: readonly string[]
   /** True if a client encrypted the content, so equal plaintexts may have different ciphertexts. */

@@ -211,6 +211,24 @@ describe.skipIf(!HAS_CHROMIUM)(
       expect((await site().read('bulk-gray')).about).toBeNull()
     })
 
+    test("a deletion spares a gray release that has replaced the one on the user's page", async () => {
+      await site().publish('tried', 'first', { tag: 'blue' })
+      const page = await site().load('ann', '#/configs?search=tried')
+      await button(page, 'More actions for tried').click()
+      await button(page, 'Delete').press('Enter')
+      await page.getByRole('dialog').waitFor()
+      await site().publish('tried', 'second', { tag: 'blue' })
+      await confirm(page, 'Delete')
+      const toast = page.locator('.toast')
+      expect(await toast.innerText()).toContain('Somebody else has changed this config')
+
+      await page.locator('td', { hasText: 'version 2' }).waitFor()
+      await button(page, 'More actions for tried').press('Enter')
+      await button(page, 'Delete').press('Enter')
+      await confirm(page, 'Delete')
+      await toast.getByText('G/tried deleted').waitFor()
+    })
+
     test('an import does not overwrite a hotfix until its diff has been reviewed', async () => {
       await site().publish('fixed', 'old')
       const page = await site().load('ann', '#/configs/import')

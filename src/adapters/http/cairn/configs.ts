@@ -129,6 +129,7 @@ function configRowToJson(
   const { id, ref, beta, formal, description, app, labels } = config
   const release = listedReleaseOf(config)
   assert(release !== undefined, 'a config has at least one release')
+  const grays = [...(beta === undefined ? [] : [beta]), ...config.tagged.values()]
   return exactly({
     // Nacos' batch routes for configs need this ID.
     id: String(id),
@@ -139,6 +140,7 @@ function configRowToJson(
     isGrayOnly: formal === undefined ? true : undefined,
     clients,
     hasTrial: beta !== undefined,
+    newestGray: grays.length === 0 ? undefined : Math.max(...grays.map(({ number }) => number)),
     tags: [...config.tagged.keys()].toSorted(),
     isEncrypted: release.encryptedDataKey !== '',
     description: description || undefined,

@@ -27,8 +27,9 @@ export function AboutTab({ editor }: { editor: ConfigEditor }) {
   const url = new URL(path, location.href.replace(/#.*/, ''))
   const remove = async (): Promise<void> => {
     const navigate = deferredGoTo()
-    const hasGray = grayReleasesOf(config).length > 0
-    if (await confirmAndDeleteConfig(configId, { revision: config.revision, hasGray }))
+    const numbers = grayReleasesOf(config).map(({ number }) => number ?? 0)
+    const newestGray = numbers.length === 0 ? undefined : Math.max(...numbers)
+    if (await confirmAndDeleteConfig(configId, { revision: config.revision, newestGray }))
       navigate(['configs'])
   }
   const details = [

@@ -68,8 +68,7 @@ export function BulkDeleteDialog({
 /** Deletes one config. The message of an error names the config. */
 async function deleteRow(nsId: string, row: ConfigRow): Promise<void> {
   const configId = { namespaceId: nsId, groupName: row.group, dataId: row.name }
-  const seen = { revision: row.revision, hasGray: hasGrayReleases(row) }
-  const { stopped, failure } = await deleteConfig(configId, seen).catch((error: unknown) => {
+  const { stopped, failure } = await deleteConfig(configId, row).catch((error: unknown) => {
     throw new Error(`${configRowKey(row)}: ${userErrorMessage(error)}`, { cause: error })
   })
   if (failure === undefined) return

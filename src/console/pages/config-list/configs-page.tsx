@@ -181,10 +181,7 @@ function Row({
   const { group, name, type, bytes, number: version, by, at, message, clients } = row
   const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
   const remove = async (): Promise<void> => {
-    await confirmAndDeleteConfig(configId, {
-      revision: row.revision,
-      hasGray: hasGrayReleases(row),
-    })
+    await confirmAndDeleteConfig(configId, row)
     refetch()
   }
   return (

@@ -1,4 +1,4 @@
-import type { ConfigResponse } from '../../../api/configs.ts'
+import type { ConfigResponse, ConfigRow } from '../../../api/configs.ts'
 import { callRoute } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
@@ -15,11 +15,11 @@ import { restartGrayReleases, revertConfig } from './revert.ts'
 import { stopThenDelete, type DeletionOutcome } from './stop-then-delete.ts'
 import { configsTexts } from './texts.ts'
 
-/** What the user saw of a config when choosing to delete it. */
-interface SeenConfig {
-  readonly revision: string
-  readonly hasGray: boolean
-}
+/**
+ * What the user saw of a config when choosing to delete it. The revision omits gray releases. One
+ * that starts or is replaced later has a higher version number than any that the user saw.
+ */
+type SeenConfig = Pick<ConfigRow, 'revision' | 'newestGray'>
 
 /**
  * Deletes a config with its gray releases, and returns what an undo needs. Throws if the config has
@@ -27,13 +27,14 @@ interface SeenConfig {
  */
 export async function deleteConfig(
   configId: ConfigIdParams,
-  { revision, hasGray }: SeenConfig,
+  { revision, newestGray = -1 }: SeenConfig,
 ): Promise<DeletionOutcome<SavedGrayRelease> & { readonly before: ConfigResponse }> {
   const before = await fetchConfig(configId)
   // A config that somebody else has deleted needs no second deletion.
   if (before.about === null) return { before, stopped: [] }
   const releases = grayReleasesOf(before)
-  if (before.revision !== revision || (releases.length > 0 && !hasGray)) throw changedSinceError()
+  const hasUnseenGray = releases.some(({ number }) => (number ?? 0) > newestGray)
+  if (before.revision !== revision || hasUnseenGray) throw changedSinceError()
   const outcome = await stopThenDelete(
     releases,
     (release) => stopGrayReleases(configId, [release]),
@@ -54,7 +55,7 @@ export async function confirmAndDeleteConfig(
   const impact = texts.removeText(await countClients(configId))
   const isConfirmed = await confirmDialog({
     title: texts.removeTitle(name),
-    text: seen.hasGray ? `${impact} ${texts.stopsGray}` : impact,
+    text: seen.newestGray === undefined ? impact : `${impact} ${texts.stopsGray}`,
     confirmText: texts.remove,
   })
   if (!isConfirmed) return false

@@ -152,7 +152,12 @@ async function release(version: string, slow: Application): Promise<void> {
   const { status, stdout } = play(buildProgram(version, slow))
   assert.equal(status, 0, stdout)
   for (const client of clients) {
-    await eventually(() => assert.ok(client.answers.includes(`${version} c`)))
+    await eventually(() => {
+      const { answers } = client
+      if (answers.includes(`${version} c`)) return
+      const lists = onCairn('cat /etc/nginx/cairn/*.conf; journalctl -n 30 -u cairn-nginx')
+      assert.fail(`c does not serve ${version}: ${answers.slice(-9).join()}\n${lists}\n${stdout}`)
+    })
     for (const name of Object.keys(HOSTS)) assert.ok(client.answers.includes(`${version} ${name}`))
     assert.deepEqual(client.failures, [])
   }

@@ -76,3 +76,10 @@ export function findRootDirectory(entries: readonly string[]): string {
 export function isMetadata(entry: string): boolean {
   return [METADATA_FILE, LEGACY_METADATA_FILE].includes(entry.slice(entry.lastIndexOf('/') + 1))
 }
+
+/** Says why an entry of an archive has yielded no config. */
+export function whyLeftOut(name: string): string {
+  if (isDesktopFile(name)) return 'macOS or Windows metadata file'
+  if (!/^[\w\-.:/]*$/.test(name)) return 'names may contain only letters, digits and - _ . :'
+  return name.split('/').length === 2 ? 'empty or missing file' : 'not named GROUP/DATAID'
+}

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import type { ConfigVersion } from '../../../api/configs.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
-import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
+import { whyLeftOut } from '../../../adapters/config-archive/entry-names.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { explainIllegalName } from '../../../core/config/ids.ts'
@@ -461,12 +461,6 @@ function warnOfExportedCiphertext(
       'so clients cannot decrypt copies that are imported elsewhere; ' +
       'do not let them overwrite configs in Nacos\n',
   )
-}
-
-function whyLeftOut(name: string): string {
-  if (isDesktopFile(name)) return 'macOS or Windows metadata file'
-  if (!/^[\w\-.:/]*$/.test(name)) return 'names may contain only letters, digits and - _ . :'
-  return name.split('/').length === 2 ? 'empty or missing file' : 'not named GROUP/DATAID'
 }
 
 function rowOf(config: RawConfig): OutputRow {

@@ -1,4 +1,4 @@
-import { isDesktopFile } from '../../../adapters/config-archive/entry-names.ts'
+import { isDesktopFile, whyLeftOut } from '../../../adapters/config-archive/entry-names.ts'
 import { unpackConfigs } from '../../../adapters/config-archive/unpack.ts'
 import { RemoteNacos } from '../../../adapters/bridge/remote-nacos.ts'
 import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
@@ -221,7 +221,7 @@ class Importer {
   async addArchive(file: string, namespace: string): Promise<void> {
     const { configs, others } = await unpackConfigs(readBytes(file))
     const unreadable = others.filter((name) => !isDesktopFile(name))
-    for (const name of unreadable) this.report.reject('configs', name, 'not named GROUP/DATAID')
+    for (const name of unreadable) this.report.reject('configs', name, whyLeftOut(name))
     await this.#addNamespaces([namespace], [])
     this.#progress.add(configs.length)
     let imported = 0

@@ -154,6 +154,7 @@ groups:
         expr: |
           count by (job, subject) (max without (instance) (cairn_service_problems{problem="host_down"}))
             unless on (job, subject) (cairn_service_problems and on (job, namespace, group, service) cairn_name_status{status="down"})
+            or cairn:held{alertname="CairnHostDown"}
         for: 5m
         labels: { severity: warning }
         annotations:

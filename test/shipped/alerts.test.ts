@@ -231,6 +231,12 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'CairnPrimaryUnconfirmed critical',
   ],
   [
+    'the only server stops while a host is down',
+    ['up 1x6 0x9', 'cairn_service_problems{problem="host_down",subject="10.0.0.7"} 1x6 stale'],
+    'CairnDown critical',
+    'CairnHostDown warning',
+  ],
+  [
     'a service recovers while the only server restarts',
     ['up 1x4 0 1x9', `cairn_service_down{${DB}} 1x4 stale 0x9`],
   ],

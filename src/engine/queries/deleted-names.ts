@@ -145,7 +145,7 @@ export class DeletedNames implements Disposable {
   #onChange(change: AppliedChange, before: Snapshot): void {
     const { ref, kind } = change
     if (kind === 'instance_removed') return
-    if (kind !== 'service_removed' && change.before === undefined) this.#forgetService(ref)
+    if (kind === 'instance_put' && change.before === undefined) this.#forgetService(ref)
     if (kind === 'instance_put' || (kind === 'service_removed' && change.isIdle === true)) return
     const by = authorOf(this.#deps.durable.contextFor(entryKeyOf(change)))
     const former = findService(before, ref)
@@ -211,9 +211,12 @@ export class DeletedNames implements Disposable {
 
 /**
  * A deleted name may have other records, or have become an extra name. Outside all zones, an
- * upstream server may answer for it, but only if Cairn forwards the name.
+ * upstream server may answer for it, but only if Cairn forwards the name. A service that was
+ * created again helps its clients only once it has an instance.
  */
 function mayResolve(view: NameView, name: string): boolean {
-  const { kind } = view.lookup(name)
-  return kind === 'outside' ? view.ruleOf(name) !== undefined : kind !== 'missing'
+  const found = view.lookup(name)
+  if (found.kind === 'service')
+    return found.extraName !== undefined || found.service.instances.size > 0
+  return found.kind === 'outside' ? view.ruleOf(name) !== undefined : found.kind !== 'missing'
 }

@@ -50,6 +50,8 @@ test('a deleted name is a problem while clients ask for it, also after a restart
   await run(first, 'record add nas.lan 10.0.0.5')
   for (const name of ['web', 'pay', 'unused'])
     await run(first, `service delete ${name} --yes --accept-all`)
+  // An empty service gives its clients no address either.
+  await run(first, 'service add web')
   await run(first, 'service set cart names.shop= --accept-all')
   await run(first, 'record delete nas.lan --yes --accept-all')
   await run(first, 'record add printer.office 10.0.0.6')

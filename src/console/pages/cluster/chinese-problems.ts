@@ -293,7 +293,7 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   deleted_in_use: [
     '客户端仍在查询已删除的名称：{detail}。',
     '这些客户端解析不到地址。',
-    '请重新创建该名称，或者停止这些客户端。查看它原来的内容：',
+    '请重新添加它的实例或记录，或者停止这些客户端。cairn record history NAME 显示记录原来的内容。对于服务：',
   ],
   delegation_unforwarded: [
     '客户端正在查询没有转发规则的委派域：{detail}。',

@@ -76,8 +76,10 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     },
     describe: ({ on, detail }) => ({
       message: `Clients keep asking ${on} for a deleted name: ${detail}.`,
-      advice: 'Create the name again, or stop those clients. To see what it had',
-      command: 'cairn history',
+      advice:
+        'Add its instances or records again, or stop those clients. ' +
+        'cairn record history NAME shows what a record had. For a service',
+      command: 'cairn history SERVICE -n NAMESPACE',
     }),
   },
   delegation_unforwarded: {

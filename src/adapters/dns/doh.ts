@@ -9,6 +9,7 @@ import {
 import { responseMaxAge } from '../../core/dns/answer/max-age.ts'
 import type { AnswerCounters } from './answer-counters.ts'
 import { PROTOS } from '../../core/dns/counters.ts'
+import { UNNAMED_CLIENT } from '../../core/dns/message/client.ts'
 import { QueryHandler, type QueryHandlerDeps, type SingleQuery } from './query-handler.ts'
 import { setClient } from './client-address.ts'
 import { ConnectionLimits } from './connection-limits.ts'
@@ -62,7 +63,10 @@ export interface DohDeps extends Omit<QueryHandlerDeps, 'proto'> {
 
 /** The client and HTTP response to which a DNS answer is sent. */
 interface Requester {
-  /** The remote address of the connection, or the client's address that a trusted proxy reports. */
+  /**
+   * The remote address of the connection. For a trusted proxy, the client's address that it
+   * reports, or else `UNNAMED_CLIENT`.
+   */
   readonly client: string
   readonly response: Http2ServerResponse
   readonly exchange: DohExchange
@@ -146,7 +150,7 @@ export class DohServer {
     const exchange = this.#connections.begin(request.socket)
     if (exchange === undefined) return abort(request)
     response.once('close', () => this.#connections.end(exchange))
-    const client = this.#proxies.clientAddress(request)
+    const client = this.#proxies.knownClientAddress(request) ?? UNNAMED_CLIENT
     const requester = { client, response, exchange }
     const parsed = parseDohRequest(request)
     if (parsed.kind === 'message') this.#begin(parsed.message, requester)

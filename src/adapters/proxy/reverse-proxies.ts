@@ -43,6 +43,15 @@ export class ReverseProxies {
     return address
   }
 
+  /**
+   * Like `clientAddress`, but returns undefined if the search ends at a proxy. That proxy has not
+   * named its client, who may be anybody.
+   */
+  knownClientAddress(request: RequestOrigin): string | undefined {
+    const address = this.clientAddress(request)
+    return this.#networks.has(address) ? undefined : address
+  }
+
   /** Returns true if the client uses TLS, either to this server or to the first proxy. */
   isSecure({ socket, headers }: RequestOrigin): boolean {
     if (this.#networks.has(socket.remoteAddress ?? '')) {

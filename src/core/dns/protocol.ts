@@ -157,8 +157,10 @@ export const EDE = {
    */
   BEYOND_LOCAL: 0x1_0000,
   NO_LOCAL: 0x2_0000,
+  /** `PROHIBITED` with a text, for a DoH client whose proxy has not named it. */
+  UNNAMED_CLIENT: 0x3_0012,
   /** The cause of a SERVFAIL for a name that selects by database role. It is never sent. */
-  ROLES_UNKNOWN: 0x3_0000,
+  ROLES_UNKNOWN: 0x4_0000,
 } as const
 
 /** Query types that have their own metric label. All remaining types are counted as `other`. */

@@ -1,5 +1,6 @@
-import { decode } from 'dns-packet'
+import { decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED, type OptAnswer } from 'dns-packet'
 import { execFile, spawnSync } from 'node:child_process'
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectHttp2, constants } from 'node:http2'
@@ -324,6 +325,55 @@ test.skipIf(!hasOpenssl).each([
   }
   await eventually(async () => expect(await rcodeFor('10.1.1.1')).toBe('NOERROR'))
   expect(await rcodeFor('10.1.1.1, 8.8.8.8')).toBe(expected)
+})
+
+test.skipIf(!hasOpenssl)(`a DoH client that no proxy names is public ${SKIP_NOTE}`, async () => {
+  const folder = makeDirectory()
+  await using upstream = createSocket('udp4').bind(0, '127.0.0.1')
+  await once(upstream, 'listening')
+  upstream.on('message', (query, { port, address }) => {
+    const response = encode({ ...decode(query), type: 'response', flags: RECURSION_AVAILABLE })
+    upstream.send(response, port, address)
+  })
+  const views =
+    '[dns.namespace_networks]\ninner = ["127.0.0.0/8", "10.0.0.0/8"]\nopen = ["0.0.0.0/0"]\n'
+  writeFileSync(join(folder, 'cairn.toml'), views)
+  const flags = [
+    ...tlsFlags(makeCertificate(folder)),
+    '--config=cairn.toml',
+    '--listen=127.0.0.1',
+    '--http.proxies=127.0.0.1,10.0.0.80',
+    `--dns.forward=127.0.0.1:${upstream.address().port}`,
+  ]
+  await using server = await TestServer.start({ flags }, folder)
+  for (const namespace of ['public', 'inner', 'open']) {
+    const instance = `serviceName=web&ip=10.0.0.7&port=80&namespaceId=${namespace}`
+    await sendRequest(`${server.url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
+  }
+  const ask = async (name: string, client?: string): Promise<Buffer> => {
+    const headers = {
+      ':method': 'POST',
+      ':path': '/dns-query',
+      'content-type': 'application/dns-message',
+      ...(client !== undefined && { 'x-forwarded-for': client }),
+    }
+    const { questions } = decode(question(name))
+    const additionals = [{ type: 'OPT', name: '.' } as OptAnswer]
+    const query = encode({ type: 'query', flags: RECURSION_DESIRED, questions, additionals })
+    return (await requestHttp2(portIn(server.banner, 'https'), headers, query)).body
+  }
+  const names = ['web.nacos', 'web.default.inner.nacos', 'web.default.open.nacos', 'example.org']
+  const rcodesFor = async (client?: string): Promise<unknown> => {
+    const responses = await Promise.all(names.map((name) => ask(name, client)))
+    return responses.map((response) => (decode(response) as { rcode?: string }).rcode)
+  }
+  await eventually(async () =>
+    expect(await rcodesFor('10.1.1.1')).toEqual(['NOERROR', 'NOERROR', 'NOERROR', 'NOERROR']),
+  )
+  for (const client of ['203.0.113.9', undefined, 'unknown', '10.0.0.80'])
+    expect(await rcodesFor(client), client).toEqual(['REFUSED', 'REFUSED', 'NOERROR', 'REFUSED'])
+  expect(String(await ask('web.nacos'))).toContain('did not name its client')
+  expect(String(await ask('web.nacos', '203.0.113.9'))).not.toContain('did not name its client')
 })
 
 test.skipIf(!hasOpenssl)(`an invalid certificate prevents startup ${SKIP_NOTE}`, async () => {

@@ -25,13 +25,14 @@ export interface OptSettings {
 
 const UTF8 = new TextEncoder()
 /**
- * EXTRA-TEXT strings for Extended DNS Error 0 (Other Error). The upper 16 bits of an `EDE` constant
- * are the index into this list.
+ * EXTRA-TEXT strings for Extended DNS Errors. The upper 16 bits of an `EDE` constant are the
+ * index into this list.
  */
 const EDE_TEXTS: readonly Uint8Array[] = [
   '',
   'answered from another cluster',
   'no instance in the local cluster, and others are not allowed',
+  'a proxy in http.proxies did not name its client in a forwarding header',
 ].map((text) => UTF8.encode(text))
 
 /**

@@ -478,6 +478,7 @@ export class Responder {
     // After a SERVFAIL with an EDE, systemd-resolved ≥ 256 tries no other server, and after "not
     // ready" it retries the same one 24 times, even over TCP. `_why` reports the reason instead.
     if (this.rcode === RCODE.SERVFAIL) return EDE.NONE
+    if (this.rcode === RCODE.REFUSED && this.client.isUnnamed) return EDE.UNNAMED_CLIENT
     // Clients act on this mark by asking another member, so it replaces any explanation.
     return isAuthoritative && isStale(this.#table) ? EDE.STALE_ANSWER : this.ede
   }

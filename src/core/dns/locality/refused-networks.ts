@@ -31,7 +31,8 @@ export function limitRefusalReports(
     const current = Math.floor(now() / 1_000)
     if (current !== second) count = 0
     second = current
-    const isKnown = client.isV6 || client.v4 >= 0
+    // The status advises to allow a listed network, which would admit every client of a proxy.
+    const isKnown = (client.isV6 || client.v4 >= 0) && !client.isUnnamed
     if (isKnown && count++ < REPORTS_PER_SECOND) report(describeClient(client))
   }
 }

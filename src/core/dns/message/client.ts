@@ -5,6 +5,12 @@
 type Sight = 'own' | 'without_views' | 'only_zones' | 'everything'
 
 /**
+ * The address of a DoH client whose proxy has not named it. No host has this address, and it is in
+ * no site's networks, so the client gets just what is granted to 0.0.0.0/0, like any public client.
+ */
+export const UNNAMED_CLIENT = '0.0.0.0'
+
+/**
  * The sender of the current DNS query. One instance per thread, which the server fills in for each
  * message.
  */
@@ -43,6 +49,11 @@ export class DnsClient {
   clearAddress(): void {
     this.v4 = -1
     this.isV6 = false
+  }
+
+  /** True if the address is `UNNAMED_CLIENT`. */
+  get isUnnamed(): boolean {
+    return this.isEncrypted && this.v4 === 0
   }
 
   /**

@@ -36,8 +36,9 @@ export function tlsFlags({ cert, key }: CertificateFiles): readonly string[] {
   return [`--dns.tls-cert=${cert}`, `--dns.tls-key=${key}`, '--dns.dot-port=0', '--dns.doh-port=0']
 }
 
-/** Returns the PEM texts of a certificate for localhost and its CA, which is not a root. */
-export function makeIssuedCertificate(): CertificateFiles & { readonly ca: string } {
+/** Returns the PEM texts of a certificate for localhost and of its intermediate and root CAs. */
+export function makeIssuedCertificate(): CertificateFiles &
+  Readonly<Record<'ca' | 'root', string>> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-chain-'))
   const issue = (name: string, ...more: readonly string[]): void => {
     const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
@@ -50,5 +51,6 @@ export function makeIssuedCertificate(): CertificateFiles & { readonly ca: strin
   const names = ['-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1']
   issue('localhost', '-CA', 'issuer.pem', '-CAkey', 'issuer.key', ...names)
   const read = (name: string): string => readFileSync(join(folder.path, name), 'utf8')
-  return { ca: read('issuer.pem'), cert: read('localhost.pem'), key: read('localhost.key') }
+  const authorities = { ca: read('issuer.pem'), root: read('root.pem') }
+  return { ...authorities, cert: read('localhost.pem'), key: read('localhost.key') }
 }

@@ -8,14 +8,15 @@
  * 1. The certificate is not for servers.
  * 2. The file has only an outdated copy of the certificate's intermediate.
  * 3. The file lacks the certificate's issuer, and clients are unlikely to have that issuer.
- * 4. The certificate lacks a name or an address that a working certificate covers.
+ * 4. The chain stops below an intermediate that an installed chain has.
+ * 5. The certificate lacks a name or an address that a working certificate covers.
  *
  * A complete chain from a new issuer passes, because CAs change their issuers without notice.
  */
-import { X509Certificate } from 'node:crypto'
+import type { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
-import { getCACertificates } from 'node:tls'
 import { findIntermediates, findIssuers, isSelfSigned } from './chain.ts'
+import { isIssuedByHostRoot } from './host-roots.ts'
 import type { Certificates } from './pem-files.ts'
 
 /**
@@ -40,6 +41,7 @@ export function findChainDefect(
   return (
     findWrongUsage(chain) ??
     findMissingIssuer(chain, installed, now) ??
+    findLostUpperIntermediate(chain, installed, now) ??
     findLostHosts(chain, installed, now)
   )
 }
@@ -61,7 +63,7 @@ function findMissingIssuer(
   const [outdated] = findIntermediates(leaf, chain)
   if (outdated !== undefined) return `${describeValidity(outdated)}: get its current version`
   const [lost] = findIntermediates(leaf, installed.flat())
-  if (lost !== undefined) return `${describeLoss(lost)}: ${FULL_CHAIN}`
+  if (lost !== undefined && !isIssuedByHostRoot(leaf)) return `${describeLoss(lost)}: ${FULL_CHAIN}`
   // The issuer is new. A site whose CA uses intermediates most likely has a new intermediate.
   const usesIntermediates = [chain, ...installed].some(([, ...rest]) =>
     rest.some((each) => !isSelfSigned(each)),
@@ -71,14 +73,52 @@ function findMissingIssuer(
   return `the file lacks the certificate's issuer ${formatName(leaf.issuer)}: ${advice}`
 }
 
-/** Returns true if the leaf's issuer is a public root, or the root of an installed chain. */
+/** Returns true if the leaf's issuer is a root of this host, or of an installed chain. */
 function hasKnownRoot(leaf: X509Certificate, installed: readonly Chain[]): boolean {
   const known = installed.flat()
   // A CA may give a new intermediate the name of the old one.
   const isIntermediate = known.some((each) => each.subject === leaf.issuer && !isSelfSigned(each))
   if (!isIntermediate && known.some(({ issuer }) => issuer === leaf.issuer)) return true
-  const publicRoots = getCACertificates().map((pem) => new X509Certificate(pem))
-  return findIssuers(leaf, publicRoots).length > 0
+  return isIssuedByHostRoot(leaf)
+}
+
+/**
+ * Follows the chain upwards, and reports if it stops where an installed chain goes on through an
+ * intermediate. A CA may drop the cross-signed copy of its root once clients trust that root. Such
+ * a copy looks like any other intermediate, so only this host's roots can tell the two apart.
+ */
+function findLostUpperIntermediate(
+  chain: Chain,
+  installed: readonly Chain[],
+  now: Date,
+): string | undefined {
+  const [leaf] = chain
+  const valid = chain.filter((each) => isValid(each, now))
+  const path = listAncestors(leaf, valid)
+  if (path.some(isSelfSigned)) return undefined
+  const working = installed.flat().filter((each) => isValid(each, now) && !isSelfSigned(each))
+  for (const top of path.filter((each) => findIssuers(each, valid).length === 0)) {
+    // Compare names, because a CA may give a new intermediate the name of the old one.
+    const lost = working.find(({ subject }) => subject === top.issuer && subject !== top.subject)
+    if (lost === undefined || path.some(isIssuedByHostRoot)) continue
+    const [outdated] = findIntermediates(top, chain)
+    if (outdated !== undefined) return `${describeValidity(outdated)}: get its current version`
+    return `${describeLoss(lost)}: ${FULL_CHAIN}`
+  }
+  return undefined
+}
+
+/** Lists the issuers of `leaf` among `candidates`, their issuers, and so on. */
+function listAncestors(
+  leaf: X509Certificate,
+  candidates: readonly X509Certificate[],
+): readonly X509Certificate[] {
+  const ancestors = new Set(findIssuers(leaf, candidates))
+  // The loop also visits what it adds, and visits CAs that have signed each other only once.
+  for (const ancestor of ancestors) {
+    for (const issuer of findIssuers(ancestor, candidates)) ancestors.add(issuer)
+  }
+  return [...ancestors]
 }
 
 /** An expired certificate works for none of its names, so its names hold back no renewal. */

@@ -33,7 +33,8 @@ import { CairnError } from '../../kernel/errors.ts'
 import { millis, type Millis } from '../../kernel/brand.ts'
 import { SeededRng } from '../../kernel/rng.ts'
 import type { Build } from '../build.ts'
-import { CookieSecrets, createRateLimitData, openTlsFiles } from './dns/cookies-and-tls.ts'
+import { CookieSecrets, createRateLimitData } from './dns/cookies.ts'
+import { openTlsFiles } from './listener-tls.ts'
 import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
 import { DnsForwarding } from './dns/forwarding.ts'
 import { NetworkFollower } from './dns/network-follower.ts'
@@ -139,7 +140,10 @@ export class DnsSubsystem {
     })
     this.#secrets = new CookieSecrets(settings)
     const gate = createRateLimitData(settings, this.#secrets.current)
-    this.#tls = openTlsFiles(settings, telemetry, (identity) => this.workers.setIdentity(identity))
+    this.#tls = openTlsFiles(settings, 'dns', {
+      telemetry,
+      onChange: (identity) => this.workers.setIdentity(identity),
+    })
     const engine = chooseEngine(settings.dns.engine, telemetry)
     const shared = dnsWorkerConfig(settings, build, { gate, tls: this.#tls?.identity, engine })
     this.workers = new DnsWorkerPool({

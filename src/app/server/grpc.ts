@@ -1,4 +1,4 @@
-import { TlsFiles, type TlsFilesOptions } from '../../adapters/tls/tls-files.ts'
+import type { TlsFiles, TlsFilesOptions } from '../../adapters/tls/tls-files.ts'
 import { GRPC_TIMEOUTS } from '../../adapters/grpc/dependencies.ts'
 import { GrpcServer } from '../../adapters/grpc/server.ts'
 import type { ClusterView, GrpcClientAdmin } from '../../adapters/http/dependencies.ts'
@@ -20,6 +20,7 @@ import type { Settings } from '../settings/settings.ts'
 import type { ServerQueues } from './request-queues.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { createSlowReaderLogger } from './slow-readers.ts'
+import { openTlsFiles } from './listener-tls.ts'
 
 export interface GrpcSubsystemOptions {
   readonly settings: Settings
@@ -83,13 +84,11 @@ export class GrpcSubsystem implements GrpcClientAdmin {
   }
 
   #openTls(telemetry: Pick<Telemetry, 'event'>): TlsFiles | undefined {
-    const { tlsCert: cert, tlsKey: key, port } = this.#settings.grpc
-    if (cert === '' || port === 'off') return undefined
     const onChange: TlsFilesOptions['onChange'] = (identity) =>
       this.#server.setCertificate(identity)
     const { requireTls } = this.#settings.access
-    const files = new TlsFiles({ section: 'grpc', cert, key, requireTls, telemetry, onChange })
-    onChange(files.identity)
+    const files = openTlsFiles(this.#settings, 'grpc', { requireTls, telemetry, onChange })
+    if (files !== undefined) onChange(files.identity)
     return files
   }
 

@@ -1,14 +1,16 @@
 /** Judges the files that a start reads, with the readers that a start uses. */
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { readTlsFiles } from '../../adapters/tls/tls-files.ts'
+import { chooseStartPair, type TlsPaths } from '../../adapters/tls/tls-files.ts'
 import { serverFault, type ServerFault } from '../../core/problems/server-faults.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { errorMessage, invalid, systemErrorCode } from '../../kernel/errors.ts'
 import type { Settings } from '../settings/settings.ts'
+import { AcceptedPair } from './accepted-pair.ts'
 import { peerNameOf, readClusterTls, readEtcdPassword } from './cluster-credentials.ts'
 import { readFirstAdmin } from './first-admin.ts'
 import { isLoopbackOnly } from './listen-addresses.ts'
+import { findTlsPaths } from './listener-tls.ts'
 import type { ReloaderOptions } from './reload.ts'
 import { DURABLE_DB_FILE, EPHEMERAL_DB_FILE, REPLICA_DB_FILE } from './storage.ts'
 
@@ -99,17 +101,12 @@ export function* startupReaders(
   settings: Settings,
   hasAdministrator = false,
 ): Iterable<StartupReader> {
-  const { access, cluster, dns, grpc } = settings
-  const isListening = {
-    dns: dns.dotPort !== 'off' || dns.dohPort !== 'off',
-    grpc: grpc.port !== 'off',
-    http: true,
-  }
+  const { access, cluster, server } = settings
   for (const section of ['dns', 'grpc', 'http'] as const) {
-    const { tlsCert: cert, tlsKey: key } = settings[section]
-    if (!isListening[section] || cert === '') continue
+    const paths = findTlsPaths(settings, section)
+    if (paths === undefined) continue
     const keys = [`${section}.tls_cert`, `${section}.tls_key`]
-    yield { keys, read: () => readTlsFiles({ section, cert, key }).defect }
+    yield { keys, read: () => judgeTlsFiles(server.dataDir, paths) }
   }
   if (access.firstAdminFile !== '' && !hasAdministrator) {
     yield {
@@ -123,4 +120,9 @@ export function* startupReaders(
     read: () => readClusterTls(cluster, peerNameOf(settings)).defect,
   }
   yield { keys: ['cluster.etcd_password_file'], read: () => readEtcdPassword(cluster).defect }
+}
+
+function judgeTlsFiles(dataDir: string, paths: TlsPaths): string | undefined {
+  const { refusal, warning } = chooseStartPair(paths, new AcceptedPair(dataDir, paths).read())
+  return refusal === undefined ? warning : `${refusal}; a start keeps the previous certificate`
 }

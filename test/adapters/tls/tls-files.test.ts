@@ -9,13 +9,20 @@ import { BAD_RENEWALS, CA, EXPIRED, GOOD, issue, writeFiles } from '../../suppor
 
 afterEach(() => void vi.useRealTimers())
 
-function open(initial: object) {
+function open(initial: object, write = (): void => undefined) {
   const folder = newTempDir()
   writeFiles(folder, initial)
   const event = vi.fn()
   const onChange = vi.fn()
   const paths = { cert: join(folder, 'cert'), key: join(folder, 'key') }
-  const files = new TlsFiles({ section: 'http', ...paths, telemetry: { event }, onChange })
+  const accepted = { read: () => undefined, write }
+  const files = new TlsFiles({
+    section: 'http',
+    ...paths,
+    accepted,
+    telemetry: { event },
+    onChange,
+  })
   return { folder, files, event, onChange }
 }
 
@@ -38,6 +45,17 @@ test('an expired certificate is only a warning at startup, and can be replaced',
   files.reload()
   const expiry = new X509Certificate(GOOD.cert).validToDate.getTime() / 1_000
   expect(files.expiries).toEqual({ 'http.tls_cert': expiry })
+})
+
+test('a pair that cannot be saved is used, at a start and on a reload', async () => {
+  const { folder, files, event } = open(GOOD, () => {
+    throw new Error('ENOSPC')
+  })
+  expect(event.mock.calls).toEqual([['warn', 'tls_certificate_unsaved', expect.anything()]])
+  const renewed = await issue('a')
+  writeFiles(folder, renewed)
+  files.reload()
+  expect(files.identity).toMatchObject(renewed)
 })
 
 const issueFor = (hosts: readonly string[], at: number) =>

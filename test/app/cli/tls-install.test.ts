@@ -12,15 +12,20 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { issueCertificate } from '../../../src/adapters/certificates/authority.ts'
 import { TlsFiles } from '../../../src/adapters/tls/tls-files.ts'
 import { installCertificate } from '../../../src/app/cli/tls/install.ts'
+import { AcceptedPair } from '../../../src/app/server/accepted-pair.ts'
 import { resolveSettings } from '../../../src/app/settings/read.ts'
 import { parseToml } from '../../../src/app/settings/toml.ts'
 import { hasOpenssl, makeCertificate, type CertificateFiles } from '../../support/certificate.ts'
 import { CA, writeFiles } from '../../support/tls-fixture.ts'
-import { chainExpiryTime, readAuthorities } from '../../../src/adapters/tls/pem-files.ts'
+import {
+  chainExpiryTime,
+  readAuthorities,
+  readKeyPair,
+} from '../../../src/adapters/tls/pem-files.ts'
 
 async function install(
   path: string,
@@ -138,7 +143,9 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
   function startServer(): TlsFiles {
     run('cat old r10 > server.crt; cp old.key server.key')
     const paths = { cert: pathOf('server.crt'), key: pathOf('server.key') }
-    return new TlsFiles({ section: 'http', ...paths, telemetry: { event() {} }, onChange() {} })
+    const accepted = { read: () => undefined, write() {} }
+    const listener = { telemetry: { event() {} }, onChange() {} }
+    return new TlsFiles({ section: 'http', ...paths, accepted, ...listener })
   }
 
   /** Replaces the chain `old r10` with the output of a shell command. */
@@ -212,6 +219,39 @@ describe.skipIf(!hasOpenssl)('a renewal of a chain', () => {
     })
     await renew('cat new root r11 r10', 'new.key', false, (server.address() as AddressInfo).port)
     expect(connections).toBe(2)
+  })
+
+  test('is confirmed only when the server no longer sends a dropped certificate', async () => {
+    run('cat new r10 root > longer')
+    const key = pathOf('new.key')
+    await using server = createServer(readPair({ cert: pathOf('longer'), key }))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    let connections = 0
+    server.prependListener('connection', () => {
+      if (++connections === 2) server.setSecureContext(readPair({ cert: pathOf('chain'), key }))
+    })
+    await renew('cat new r10', 'new.key', false, (server.address() as AddressInfo).port)
+    expect(connections).toBe(2)
+  })
+
+  test('is compared with the accepted chain, not with a refused file', async () => {
+    run('cat old r10 > chain')
+    const paths = {
+      section: 'http',
+      cert: pathOf('server.crt'),
+      key: pathOf('server.key'),
+    } as const
+    const pair = readKeyPair(
+      { setting: '', path: pathOf('chain') },
+      { setting: '', path: pathOf('old.key') },
+    )
+    new AcceptedPair(folder.path, paths).write(pair)
+    onTestFinished(() => void run('rm accepted-tls-http.json'))
+    const settings = `[server]\ndata_dir = "@"\nlisten = "::1"\n${formatPair('http', 'server')}`
+    writeFileSync(pathOf('cairn.toml'), settings.replaceAll('@', folder.path))
+    run('cp new server.crt; cp new.key server.key')
+    const renewal = install(pathOf('cairn.toml'), { cert: pathOf('new'), key: pathOf('new.key') })
+    await expect(renewal).rejects.toThrow('lacks the intermediate "CN=r10"')
   })
 
   test('expires with its intermediate', () => {

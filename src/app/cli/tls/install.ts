@@ -14,6 +14,7 @@ import {
 import { readAuthorities, readKeyPair } from '../../../adapters/tls/pem-files.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { PRIVATE_FILE_MODE, replaceFile, writeOwnedFile } from '../../owned-files.ts'
+import { AcceptedPair } from '../../server/accepted-pair.ts'
 import { advertisedHost } from '../../server/advertised-host.ts'
 import { planSettingEdits } from '../../settings/edit.ts'
 import type { Settings } from '../../settings/settings.ts'
@@ -120,10 +121,14 @@ function findMissingHosts(leaf: X509Certificate, { server, cluster }: Settings):
   return [advertisedHost(wildcards, local, server.name)]
 }
 
-function readInstalledChains({ http, grpc }: Settings): readonly Chain[] {
-  return [http.tlsCert, grpc.tlsCert].flatMap((path) => {
+/** Prefers the chains that the server has accepted, because the files may hold a refused one. */
+function readInstalledChains(settings: Settings): readonly Chain[] {
+  return (['http', 'grpc'] as const).flatMap((section) => {
+    const { tlsCert: cert, tlsKey: key } = settings[section]
+    const accepted = new AcceptedPair(settings.server.dataDir, { section, cert, key }).read()
+    if (accepted !== undefined) return [accepted.certificates]
     try {
-      return [readAuthorities({ setting: 'tls_cert', path }, readFileSync).certificates]
+      return [readAuthorities({ setting: 'tls_cert', path: cert }, readFileSync).certificates]
     } catch {
       // A missing or damaged certificate must be replaceable.
       return []

@@ -232,8 +232,8 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
   ],
   certificate_refused: [
     '{members} 拒绝了新的证书文件：{detail}',
-    '服务器继续使用之前的证书，直到该证书过期或服务器重启。',
-    '请勿重启，因为启动时会直接使用该文件。请更正该文件，然后运行：',
+    '服务器继续使用之前的证书，该证书终将过期。除集群证书外，重启后仍使用之前的证书。',
+    '请更正该文件，然后运行：',
   ],
   zones_unreadable: [
     '{members} 无法列出区域目录：{detail}',

@@ -298,7 +298,9 @@ export const SERVER_PROBLEMS: ProblemTable<
     meaning:
       'A new certificate file is invalid, or [clients would reject ' +
       'it](../operations/tls.md#renew-a-certificate).',
-    effect: 'The previous certificate stays in use until it expires or the server restarts.',
+    effect:
+      'The previous certificate stays in use, and will expire. ' +
+      'A restart keeps it, unless it is that of the cluster.',
     alert: {
       name: 'CairnCertificateRefused',
       for: '5m',
@@ -306,7 +308,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     },
     describe: ({ on, detail }) => ({
       message: `A new certificate file is refused on ${on}: ${detail}`,
-      advice: `Do not restart: a start would use the file. On ${on}, correct it, and run`,
+      advice: `On ${on}, correct the file, and run`,
       command: 'systemctl reload cairn',
     }),
   },

@@ -2,9 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { RATE_TABLE_BYTES } from '../../../core/dns/rrl/rate-limiter.ts'
 import { parseCookieSecret } from '../../../core/dns/cookie/cookies.ts'
 import type { DnsWorkerPoolOptions } from '../../../adapters/dns/worker-pool.ts'
-import { TlsFiles } from '../../../adapters/tls/tls-files.ts'
-import type { TlsIdentity } from '../../../adapters/tls/server-options.ts'
-import type { Telemetry } from '../../../engine/ports.ts'
 import type { Settings } from '../../settings/settings.ts'
 
 type RateLimitData = DnsWorkerPoolOptions['shared']['gate']
@@ -68,17 +65,4 @@ function loadSecrets({ dns }: Settings): Uint8Array[] {
     .map(parseCookieSecret)
     .filter((secret) => secret !== undefined)
   return configured.length > 0 ? configured : [Uint8Array.from(randomBytes(SECRET_BYTES))]
-}
-
-/**
- * Loads the certificate for DoT and DoH, or returns undefined if both are disabled. Throws if the
- * files are invalid.
- */
-export function openTlsFiles(
-  { dns }: Settings,
-  telemetry: Pick<Telemetry, 'event'>,
-  onChange: (identity: TlsIdentity) => void,
-): TlsFiles | undefined {
-  if (dns.dotPort === 'off' && dns.dohPort === 'off') return undefined
-  return new TlsFiles({ section: 'dns', cert: dns.tlsCert, key: dns.tlsKey, telemetry, onChange })
 }

@@ -1,3 +1,4 @@
+import { AddressSet } from '../../core/dns/message/address-set.ts'
 import { randomBytes } from 'node:crypto'
 import { resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -166,17 +167,23 @@ export class DnsSubsystem {
     workers.onServiceWithheld = (client) => visibility.recordRefusal(client)
     this.#follower = new NetworkFollower(settings, { ...deps, visibility })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
-    this.explainer = this.#createExplainer(memory, shared.responder)
+    const exempt = settings.dns.rrlExempt.map(({ text }) => text)
+    this.explainer = this.#createExplainer(memory, shared.responder, exempt)
   }
 
   /** The explainer computes answers as the workers do, but outside them. */
-  #createExplainer(memory: TableMemory, settings: DnsWorkerData['responder']): Explainer {
+  #createExplainer(
+    memory: TableMemory,
+    settings: DnsWorkerData['responder'],
+    exempt: readonly string[],
+  ): Explainer {
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
     const live = {
       nameAliases: this.#aliases,
       forwardedDomains: this.forwarding.domains,
       localNets: this.#follower.localNets,
       visibility: this.visibility.current,
+      rateExempt: new AddressSet(exempt),
     }
     return new Explainer(memory, { ...settings, ...live }, rng)
   }

@@ -200,3 +200,11 @@ test('an explanation agrees with DNS, and the answer changes without its cause',
   const expected = ofBoth.split(' ').flatMap((code) => [code, `${code} of a target`])
   expect([...seen]).toEqual(expect.arrayContaining([...expected, 'alias_loop', 'special_use']))
 }, 300_000)
+
+test('without forwarding, the verdict for an outside name is that of DNS', async () => {
+  await using server = await TestServer.start()
+  const query = { name: 'www.example.org', type: 'A', client: '127.0.0.1' }
+  const text = await call(server, ['GET', '/cairn/v1/dns/explain', query])
+  const { rcode } = JSON.parse(text) as DnsExplainResponse
+  expect(rcode).toBe(await resolve(server, query.client, query.name, query.type))
+})

@@ -2,6 +2,7 @@ import type { Rng } from '../../../kernel/rng.ts'
 import type { RrlPolicy } from '../rrl/rrl-policy.ts'
 import { RRL_ACTION } from '../rrl/rate-limiter.ts'
 import { COOKIE_STATUS } from '../cookie/cookies.ts'
+import type { AddressSet } from '../message/address-set.ts'
 import { latin1 } from '../name.ts'
 import { CLASS, EDE, OPCODE, RCODE, TYPE } from '../protocol.ts'
 import type { EmptyAnswers } from '../table/empty-answers.ts'
@@ -61,6 +62,8 @@ export interface ResponderSettings extends SelectionSettings {
   readonly updates?: UpdateGate
   /** DNS cookie and response rate limiting policy. If absent, all clients are trusted. */
   readonly rrl?: RrlPolicy
+  /** The clients that `rrl` would exempt, for a simulation, which must not be limited. */
+  readonly rateExempt?: AddressSet
   /**
    * True to end a chain at the CNAME of a service, so that `selection` and `lookup` still describe
    * that service afterwards.
@@ -134,6 +137,7 @@ export class Responder {
   /** Lookup state for the final name of the last response, after following CNAMEs. */
   readonly lookup: NameLookup
   #isTransfer = false
+  readonly #rateExempt: AddressSet | undefined
   readonly #rrlResponse = { rcode: 0, answers: 0, length: 0, isExactName: true, zone: 0 }
   readonly #table: DataView
   readonly #access: TransferAccess
@@ -167,6 +171,7 @@ export class Responder {
       now,
     )
     this.rrl = settings.rrl
+    this.#rateExempt = settings.rateExempt
     this.message = new MessageWriter(output)
     const { message, client, query } = this
     const subnet = new ClientSubnet(settings.ecsTrusted ?? [])
@@ -381,7 +386,8 @@ export class Responder {
   #isRecursionUnavailable(): boolean {
     const { rcode, ede } = this.#resolver
     if (rcode !== RCODE.REFUSED || ede !== EDE.NOT_AUTHORITATIVE) return false
-    const isLocalClient = this.views.isNearby && this.rrl?.isExempt(this.client) === true
+    const isExempt = this.rrl?.isExempt(this.client) ?? this.#rateExempt?.has(this.client)
+    const isLocalClient = this.views.isNearby && isExempt === true
     return (this.query.flags & RD) !== 0 && isLocalClient
   }
 

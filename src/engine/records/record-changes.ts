@@ -85,6 +85,10 @@ export interface ZoneRequest extends ZoneFields, WriteOptions {
   readonly nameServers?: readonly string[] | undefined
 }
 
+interface ZoneRemoval extends WriteOptions, Pick<PlanHooks, 'checkOutcome'> {
+  readonly keepsRecords: boolean | undefined
+}
+
 interface Plan {
   readonly draft: RecordDraft
   readonly steps: readonly PlanStep[]
@@ -94,6 +98,8 @@ interface Plan {
 interface PlanHooks {
   /** Runs once the guard has let the change pass. The plan is then made again. */
   readonly prepare?: () => Promise<void>
+  /** Throws unless a plan does what the caller expects. */
+  readonly checkOutcome?: ((outcome: RecordOutcome) => void) | undefined
   /** Runs before each name is written. */
   readonly checkName?: (draft: RecordDraft, name: string) => void
 }
@@ -157,11 +163,14 @@ export class RecordChanges {
     return { ...outcome, warnings: [...warnings, ...(outcome.warnings ?? [])], hints: readHints() }
   }
 
-  /** Replaces or deletes an address in all names that have it and that the caller may read. */
+  /**
+   * Replaces or deletes an address in all names that have it and that the caller may read.
+   * `checkNames` throws unless those are the names that the caller expects.
+   */
   async move(
     grant: Grant<WriteRecords>,
     move: AddressMove,
-    options: WriteOptions,
+    { checkNames, ...options }: WriteOptions & { readonly checkNames?: (names: string[]) => void },
   ): Promise<RecordOutcome> {
     const dropped = new Map<string, ChangeWarning>()
     const withFreeReverse = (tree: RecordTree, edit: RecordEdit): RecordEdit => {
@@ -174,8 +183,8 @@ export class RecordChanges {
       dropped.set(name, { code: 'reverse_dropped', name, others: values, message })
       return { ...edit, isReverse: undefined }
     }
-    const edits = (tree: RecordTree): readonly RecordEdit[] =>
-      this.#deps.store.holders
+    const edits = (tree: RecordTree): readonly RecordEdit[] => {
+      const planned = this.#deps.store.holders
         .namesOf(move.from)
         .filter((name) => grant.mayAccessRecords('read', name, false))
         .map((name) => planMove(tree, name, move))
@@ -184,7 +193,9 @@ export class RecordChanges {
         .take(CHANGES_PER_WRITE_MAX)
         .toArray()
         .flat()
-        .map((edit) => withFreeReverse(tree, edit))
+      checkNames?.([...new Set(planned.map(({ name }) => name))].toSorted())
+      return planned.map((edit) => withFreeReverse(tree, edit))
+    }
     const outcome = await this.change(grant, { ...options, edits })
     return { ...outcome, warnings: [...dropped.values(), ...(outcome.warnings ?? [])] }
   }
@@ -228,7 +239,7 @@ export class RecordChanges {
   removeZone(
     grant: Grant<AdminAction>,
     apex: string,
-    { keepsRecords, ...options }: WriteOptions & { readonly keepsRecords: boolean | undefined },
+    { keepsRecords, checkOutcome, ...options }: ZoneRemoval,
   ): Promise<RecordOutcome> {
     const {
       store: { tree },
@@ -251,7 +262,7 @@ export class RecordChanges {
     }
     // The keys go first, so that no update changes the zone after the final plan is made.
     const prepare = (): Promise<void> => keys.leaveZone(grant, apex)
-    return this.#writePlan(grant, options, plan, { prepare })
+    return this.#writePlan(grant, options, plan, { prepare, checkOutcome })
   }
 
   /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */
@@ -325,7 +336,7 @@ export class RecordChanges {
     grant: Grant<WriteRecords | AdminAction>,
     { isDryRun, assess }: WriteOptions,
     plan: () => Generator<undefined, RecordDraft>,
-    { prepare, checkName }: PlanHooks,
+    { prepare, checkOutcome, checkName }: PlanHooks,
   ): Promise<RecordOutcome> {
     const { writer, lock, durable, guard } = this.#deps
     lock.check(grant)
@@ -337,6 +348,7 @@ export class RecordChanges {
       await durable.afterSync(grant, () => undefined)
       const planned = await this.#makePlan(grant, plan())
       const { draft, summary } = planned
+      checkOutcome?.(summary)
       if (isDryRun === true) return { ...summary, report: await assess?.(draft) }
       const write = async (own: typeof grant, report?: RiskReport): Promise<RecordOutcome> => {
         await prepare?.()

@@ -64,10 +64,13 @@ export class LocalNames {
     return `${this.#deps.namespaces.aliases.nameOf(named)}.${this.#zone}`
   }
 
-  /** Returns the services of a namespace that have this name, in any group. */
+  /** Returns the services of a namespace that have this name, or else differ from it in case. */
   listNamesakes(namespace: NamespaceId, name: string): readonly ServiceRef[] {
     const services = servicesOf(this.#deps.registry.snapshot.namespaces.get(namespace))
-    return Array.from(services, ({ ref }) => ref).filter((ref) => ref.name === name)
+    const refs = Array.from(services, ({ ref }) => ref)
+    const alike = refs.filter((ref) => ref.name.toLowerCase() === name.toLowerCase())
+    const exact = alike.filter((ref) => ref.name === name)
+    return exact.length > 0 ? exact : alike
   }
 
   hashNameOf(ref: ServiceRef): string {

@@ -198,6 +198,7 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const doubts = [
         ...warnOfLabel(store.tree, grant, typed.name),
         ...warnOfLabel(store.tree, grant, target, completed[0]),
+        ...warnOfUnknownTarget(deps, target, completed[0]),
       ]
       const assess = assessorFor(deps, grant, risks, isDelete ? 'deletion' : 'edit')
       const outcome = await changes.edit(grant, name, {
@@ -238,6 +239,20 @@ function readTarget(
   return aliasTargets.findServiceName(grant, namespace, text) ?? host
 }
 
+/** Returns a warning if an alias's target of one label is neither a stored host nor a service. */
+function warnOfUnknownTarget(
+  { localNames }: HttpDeps,
+  text: string,
+  completed = '',
+): readonly ChangeWarning[] {
+  if (!/^[a-z][\w-]*$/i.test(text)) return []
+  const name = parseRecordName(completed)
+  const { kind } = localNames.view().lookup(name)
+  if (kind !== 'missing' && kind !== 'outside') return []
+  const message = `no host or service here is called ${text}, so the alias points to ${name}`
+  return [{ code: 'unknown_target', name, others: [], message }]
+}
+
 /** Returns a warning if a text is one label that could mean another host than it is `taken` for. */
 function warnOfLabel(
   tree: RecordTree,
@@ -270,12 +285,14 @@ function moveEndpoint(deps: HttpDeps, method: 'PUT' | 'DELETE'): AnyEndpoint {
         requiredParam(params, 'address'),
         method === 'PUT' ? requiredParam(params, 'to') : undefined,
       ),
+      precondition: parsePrecondition(params),
       ...parseWriteFlags(params),
     }),
     access: writesRecords,
-    async handle({ move, isDryRun, isWaiting, risks }, grant) {
+    async handle({ move, precondition, isDryRun, isWaiting, risks }, grant) {
       const assess = assessorFor(deps, grant, risks, method === 'DELETE' ? 'deletion' : 'edit')
-      const outcome = await deps.records.changes.move(grant, move, { isDryRun, assess })
+      const checkNames = (names: string[]): void => precondition({ names })
+      const outcome = await deps.records.changes.move(grant, move, { isDryRun, assess, checkNames })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
   })

@@ -9,6 +9,7 @@ import { invalid, ignore } from '../../../kernel/errors.ts'
 import { admin } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
+import { parsePrecondition } from '../precondition.ts'
 import { jsonReply } from './json-replies.ts'
 import {
   confirmOutcome,
@@ -41,13 +42,18 @@ export function zoneEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       keepsRecords: parseOptional(http.params, 'keepRecords', () =>
         booleanParam(http.params, 'keepRecords', false),
       ),
+      precondition: parsePrecondition(http.params),
       ...parseWriteFlags(http.params),
     }),
     access: admin,
-    async handle({ http, apex, isWaiting, risks, ...options }, grant) {
+    async handle({ http, apex, precondition, isWaiting, risks, ...options }, grant) {
       const assess = assessorFor(deps, grant, risks, 'plan')
       http.hold(ignore)
-      const outcome = await deps.records.changes.removeZone(grant, apex, { ...options, assess })
+      const outcome = await deps.records.changes.removeZone(grant, apex, {
+        ...options,
+        assess,
+        checkOutcome: ({ counts }) => precondition({ removed: counts.removed }),
+      })
       return jsonReply(await confirmOutcome(deps, outcome, isWaiting))
     },
   })

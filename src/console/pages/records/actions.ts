@@ -111,8 +111,9 @@ async function offerMove(leftBehind: readonly LeftAddressJson[]): Promise<void> 
     const text = names.map(displayName).join(', ')
     const confirmText = to === undefined ? texts.remove : texts.save
     const route = to === undefined ? 'DELETE /records/address' : 'PUT /records/address'
+    const expected = JSON.stringify({ names })
     const send = (options: ApiParams): Promise<RecordChangeResponse> =>
-      explained(callRoute(route, { address, to, wait: true, ...options }))
+      explained(callRoute(route, { address, to, expected, wait: true, ...options }))
     const preview = await previewRisks(send(PREVIEW))
     const sent = confirmAndSend(preview, send, { title, text, confirmText })
     const done = to === undefined ? texts.removed(text) : texts.saved(text)
@@ -141,6 +142,7 @@ export async function deleteZone({ zone }: ZoneJson): Promise<void> {
     if (choice === undefined) return
     const keepRecords = choice === texts.keepRecords
     const chosen = await preview(keepRecords)
+    const expected = JSON.stringify({ removed: chosen.counts.removed })
     const question = {
       title,
       text: texts.removeZoneEffect(chosen.counts.removed),
@@ -148,7 +150,7 @@ export async function deleteZone({ zone }: ZoneJson): Promise<void> {
     }
     const response = await confirmAndSend(
       chosen,
-      (guard) => send({ keepRecords, ...guard }),
+      (guard) => send({ keepRecords, expected, ...guard }),
       question,
     )
     report(response, recordTexts().removed(name))

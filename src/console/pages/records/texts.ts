@@ -33,6 +33,7 @@ export const recordTexts = defineTexts(
     lacks: { reverse: 'It has no PTR record.', short: 'It has no short name.' },
     warnings: (name: string, others: string) => ({
       ambiguous_label: `The label was taken for ${name}, not ${others}.`,
+      unknown_target: `The target ${name} is neither a host nor a service of this server.`,
       special_short_name: `${others} also answers as ${name}, which clients look up by themselves.`,
       reverse_dropped: `${name} gets no PTR record for ${others}.`,
       beside_alias: `${name} follows ${others}, so only secondaries serve its addresses.`,
@@ -126,6 +127,7 @@ export const recordTexts = defineTexts(
     lacks: { reverse: '该名称没有 PTR 记录。', short: '该名称没有短名称。' },
     warnings: (name, others) => ({
       ambiguous_label: `该标签被视为 ${name}，而不是 ${others}。`,
+      unknown_target: `目标 ${name} 既不是此服务器上的主机，也不是服务。`,
       special_short_name: `${others} 还会以 ${name} 应答，客户端会自动查询该名称。`,
       reverse_dropped: `${name} 不会获得 ${others} 的 PTR 记录。`,
       beside_alias: `${name} 跟随 ${others}，其静态地址仅由辅助服务器应答。`,

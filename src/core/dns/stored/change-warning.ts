@@ -2,6 +2,7 @@
 export interface ChangeWarning {
   readonly code:
     | 'ambiguous_label'
+    | 'unknown_target'
     | 'special_short_name'
     | 'reverse_dropped'
     | 'leaves_transfer'

@@ -227,6 +227,9 @@ test("an alias's target of one label is an existing host, or else a service", as
   expect(await run('record', 'add', 'b.lan', 'orders')).toContain('CNAME orders.nacos.')
   expect(await run('record', 'add', 'c.lan', 'ALIAS', 'orders')).toContain('ALIAS orders.nacos.')
   expect(await run('record', 'add', 'd.lan', 'pay')).toMatch(/CNAME pay\.\S+\.nacos\./)
+  expect(await run('record', 'add', 'f.lan', 'Orders')).toContain('CNAME orders.nacos.')
+  expect(await run('record', 'add', 'g.lan', 'ordrs')).toContain('no host or service here')
+  expect(await run('record', 'add', 'h.lan', 'nas')).not.toContain('no host or service here')
   expect(await run('record', 'add', 'e.lan', 'cart')).toContain('several groups have a service')
   await run('record', 'add', 'scope.lab', '10.0.0.7', '--short')
   await run('record', 'add', 'orders.lab', '10.0.0.6', '--short=false')
@@ -243,6 +246,22 @@ test('the other names of a replaced address are offered the new one', async () =
   const set = (...values: string[]) => run('record', 'set', 'pool.lan', ...values)
   expect(await set('10.0.6.11', '10.0.6.13', '10.0.6.14')).toContain('move 10.0.6.12 10.0.6.13')
   expect(await set('10.0.6.11', '10.0.6.13')).not.toContain('record move')
+})
+
+test('a change of several names spares one that was added after the preview', async () => {
+  await using http = new HttpFixture()
+  const run = await serve(http)
+  await run('zone', 'add', 'lan')
+  for (const name of ['b.lan', 'a.lan']) await run('record', 'add', name, '10.0.0.1')
+  const remove = async (path: string, expected: object) => {
+    const url = `/cairn/v1/${path}&expected=${encodeURIComponent(JSON.stringify(expected))}`
+    return (await http.server.inject({ method: 'DELETE', url })).statusCode
+  }
+  const [address, zone] = ['records/address?address=10.0.0.1', 'zone?name=lan&keepRecords=false']
+  expect(await remove(address, { names: ['a.lan.'] })).toBe(409)
+  expect(await remove(zone, { removed: 1 })).toBe(409)
+  expect(await remove(address, { names: ['a.lan.', 'b.lan.'] })).toBe(200)
+  expect(await remove(zone, { removed: 0 })).toBe(200)
 })
 
 function writeFiles(files: Record<string, string>): readonly string[] {

@@ -14,7 +14,7 @@ const SKELETON_DELAY_MS = 300
 export type ServerPermission = 'admin' | 'records'
 
 /** What the user should ask for after a denial. Undefined means the selected namespace. */
-export const NeededPermission = createContext<ServerPermission | undefined>(undefined)
+export const NeededPermission = createContext<ServerPermission | 'metrics' | undefined>(undefined)
 
 /** Renders a query's data, loading state or error, without affecting the rest of the page. */
 export function QueryResult<Data>({

@@ -71,6 +71,7 @@ export const shellTexts = defineTexts(
       `Ask an administrator for read permission on namespace ${namespace}.`,
     requestAccess: {
       admin: 'Only administrators can view this page.',
+      metrics: 'Ask an administrator for the role metrics.',
       records: 'Ask an administrator for a role with a permission for these DNS records.',
     },
     signInFirst: 'Sign in to view this page.',
@@ -146,6 +147,7 @@ export const shellTexts = defineTexts(
     requestPermission: (namespace) => `请管理员授予命名空间 ${namespace} 的读取权限。`,
     requestAccess: {
       admin: '只有管理员可以查看此页面。',
+      metrics: '请管理员授予 metrics 角色。',
       records: '请管理员授予包含这些 DNS 记录权限的角色。',
     },
     signInFirst: '请先登录。',

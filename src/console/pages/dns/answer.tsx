@@ -1,3 +1,4 @@
+import { readableText } from '../records/readable-text.ts'
 import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { me } from '../../api/me.ts'
 import { digCommand } from '../../components/cli-command.ts'
@@ -29,7 +30,7 @@ export function DnsAnswerPanel({ explanation }: { explanation: DnsExplainRespons
             {i > 0 && '\n'}
             <i>{withoutDot(record.name)}</i>
             {`   ${record.ttl}   ${record.type}   `}
-            <em>{record.data}</em>
+            <em>{record.type === 'TXT' ? readableText(record.data) : record.data}</em>
           </>
         ))}
       </pre>

@@ -2,7 +2,7 @@ import type { SeriesResponse } from '../../../api/overview.ts'
 import { isClustered } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { Panel } from '../../components/panel.tsx'
-import { QueryResult } from '../../components/query-result.tsx'
+import { NeededPermission, QueryResult } from '../../components/query-result.tsx'
 import { clockTime, number } from '../../i18n.ts'
 import { LineChart } from './line-chart.tsx'
 import { UnreachableMembers } from './unreachable-members.tsx'
@@ -32,21 +32,23 @@ export function DnsAnswersPanel({
       title={texts.perSecond}
       end={value && texts.ofTime(minutesOf(sinceStart(value)), isClustered.value)}
     >
-      <QueryResult query={query}>
-        {(full) => {
-          const series = sinceStart(full)
-          return (
-            <>
-              <LineChart series={series} />
-              <Stats {...series} />
-              {series.completeFrom !== undefined && (
-                <p class="foot quiet">{texts.partialUntil(clockTime(series.completeFrom))}</p>
-              )}
-              <UnreachableMembers members={series.silentMembers} />
-            </>
-          )
-        }}
-      </QueryResult>
+      <NeededPermission.Provider value="metrics">
+        <QueryResult query={query}>
+          {(full) => {
+            const series = sinceStart(full)
+            return (
+              <>
+                <LineChart series={series} />
+                <Stats {...series} />
+                {series.completeFrom !== undefined && (
+                  <p class="foot quiet">{texts.partialUntil(clockTime(series.completeFrom))}</p>
+                )}
+                <UnreachableMembers members={series.silentMembers} />
+              </>
+            )
+          }}
+        </QueryResult>
+      </NeededPermission.Provider>
     </Panel>
   )
 }

@@ -142,9 +142,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
         await startCanary(site)
         await rollBack(site)
         const stable = [site.web, 'tomcat'] as const
-        const drains = stable.map(
-          (name) => `cairn instance drain orders ${PROVIDERS[name]}:8080`,
-        )
+        const drains = stable.map((name) => `cairn instance drain orders ${PROVIDERS[name]}:8080`)
         return {
           output: site.attempt('b', drains.join('\n')),
           async correct() {

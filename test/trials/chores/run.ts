@@ -10,6 +10,7 @@ import { makeImage } from '../cluster/booted.ts'
 import { logStep } from '../cluster/set-up.ts'
 import { prepareJava } from './applications.ts'
 import { Manual } from './manual.ts'
+import { listNotifications } from './monitoring.ts'
 import { checkSite, CHORES, drawRows, type Row } from './rows.ts'
 import { setUp } from './set-up.ts'
 import { ChoreSite } from './site.ts'
@@ -29,6 +30,10 @@ async function runRow(row: Row): Promise<boolean> {
     site.judge.report(errorMessage(error))
     isComplete = false
   }
+  // A slip may well need a person.
+  const news = listNotifications(site).slice(notifiedCount)
+  notifiedCount += news.length
+  for (const line of values.slips ? [] : news) site.judge.report(`a notification: ${line}`)
   const { findings, requests } = await site.judge.giveVerdict()
   logStep(`${findings.length} findings in ${requests} requests`)
   results.set(row, findings)
@@ -47,6 +52,7 @@ const isKnown = names.every((name) => name === 'none' || ALL.includes(name))
 assert.ok(base !== '' && isKnown && /^\d+$/.test(values.seed), USAGE)
 const rows = drawRows(names.length > 0 ? names : ALL, Number(values.seed), values.slips)
 const results = new Map<Row, readonly string[]>()
+let notifiedCount = 0
 logStep(`--seed ${values.seed}`)
 prepareJava()
 

@@ -16,6 +16,7 @@ import { setConfig } from './config-chores.ts'
 import { addKey, setPassword } from './credential-chores.ts'
 import { saveZone, startUpstream, UPSTREAMS } from './dns-chores.ts'
 import { CALLERS } from './judge.ts'
+import { startMonitoring } from './monitoring.ts'
 import { APP, CLIENTS, PROVIDERS, type ChoreSite } from './site.ts'
 
 const MEMBERS = Object.values(HOSTS)
@@ -112,4 +113,5 @@ export async function setUp(site: ChoreSite): Promise<void> {
   startProxies(site)
   startNameServers(site)
   await startTraffic(site)
+  await startMonitoring(site)
 }

@@ -7,6 +7,7 @@ import type { Chore } from './chore.ts'
 import { publish } from './config-chores.ts'
 import { JAVA_CLIENT } from './credential-chores.ts'
 import { restartMember } from './members.ts'
+import { restartPrometheus } from './monitoring.ts'
 import { CLIENTS, type ChoreSite, type Client } from './site.ts'
 
 const PAGE = 'operations/tls'
@@ -65,6 +66,7 @@ async function switchClients(site: ChoreSite, clients: readonly Client[]): Promi
     if (!site.tlsClients.delete(client)) site.tlsClients.add(client)
     await restartClient(site, client)
   }
+  await restartPrometheus(site)
 }
 
 function offerTls(site: ChoreSite): void {

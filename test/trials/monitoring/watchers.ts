@@ -8,9 +8,12 @@ import { ServerProcess } from '../../support/databases/process.ts'
 import { freePort } from '../../support/free-port.ts'
 import type { AuthenticatedCluster } from './cluster.ts'
 
-const EXAMPLE = new URL('../../../grafana/alerts/alertmanager.yml', import.meta.url)
+export const ALERTMANAGER_EXAMPLE: string = join(
+  import.meta.dirname,
+  '../../../grafana/alerts/alertmanager.yml',
+)
 /** These alerts rightly report that the trial's own host is busy. */
-const OVERLOAD = /^Cairn(?:Stalls|EventLoopBlocked|DnsSlow):/
+export const OVERLOAD: RegExp = /^Cairn(?:Stalls|EventLoopBlocked|DnsSlow):/
 
 /** The part of Alertmanager's webhook payload that the trial reads. */
 interface Payload {
@@ -20,6 +23,13 @@ interface Payload {
     readonly labels: Readonly<Record<string, string>>
     readonly annotations: { readonly summary: string }
   }[]
+}
+
+/** Returns a line for each firing alert in the body of a notification. */
+export function describeFiring(body: unknown): readonly string[] {
+  return (body as Payload).alerts
+    .filter(({ status }) => status === 'firing')
+    .map(({ labels, annotations }) => `${labels['alertname']}: ${annotations.summary}`)
 }
 
 /**
@@ -35,10 +45,8 @@ export async function startWatchers(
 ): Promise<number> {
   const receiver = createServer((request, response) => {
     void json(request).then((body) => {
-      const { receiver: name, alerts } = body as Payload
-      const lines = alerts
-        .filter(({ status }) => status === 'firing')
-        .map(({ labels, annotations }) => `${labels['alertname']}: ${annotations.summary}`)
+      const { receiver: name } = body as Payload
+      const lines = describeFiring(body)
       if (OVERLOAD.test(lines.join())) console.log(`not counted: ${lines.join()}`)
       else if (lines.length > 0) onNotification(`${name} ${lines.toSorted().join(' + ')}`)
       return response.end()
@@ -58,7 +66,10 @@ export async function startWatchers(
   const managerPort = await freePort()
   const port = await freePort()
   const { port: receiverPort } = receiver.address() as AddressInfo
-  const example = readFileSync(EXAMPLE, 'utf8').replaceAll(':5001/', `:${receiverPort}/`)
+  const example = readFileSync(ALERTMANAGER_EXAMPLE, 'utf8').replaceAll(
+    ':5001/',
+    `:${receiverPort}/`,
+  )
   await start(
     [
       'prometheus-alertmanager',

@@ -140,7 +140,7 @@ export const TRIALS: readonly Trial[] = [
   ...['chores', 'chores-slips'].map((name): Trial => ({
     name,
     debian: '13',
-    needs: [COREDNS],
+    needs: [COREDNS, 'prometheus-alertmanager'],
     reads: ['docs/', 'README.md'],
     command: ({ next, tree }) => [
       'chores/run.ts',

@@ -25,8 +25,9 @@ export function readBytes(file: string): Uint8Array<ArrayBuffer> {
 /** Reads a file as UTF-8. Throws on invalid bytes, which would otherwise be replaced silently. */
 export function readUtf8File(file: string): string {
   const bytes = readBytes(file)
-  if (isUtf8(bytes) && !bytes.includes(0)) return Buffer.from(bytes.buffer).toString()
-  // The ASCII characters of UTF-16 have a zero byte.
+  // In UTF-16 without a byte order mark, one of the first two bytes is zero.
+  const isText = isUtf8(bytes) && !bytes.subarray(0, 2).includes(0)
+  if (isText) return Buffer.from(bytes.buffer).toString()
   const encoding = bytes.includes(0) ? 'UTF-16' : 'GBK'
   const advice = `convert it first, for example with \`iconv -f ${encoding} -t UTF-8\``
   throw invalid(`${file}: not valid UTF-8: ${advice}`)

@@ -15,6 +15,10 @@ test('a config in UTF-8 keeps its byte order mark', () => {
   expect(readUtf8File(save(Buffer.from('\uFEFF订单')))).toBe('\uFEFF订单')
 })
 
+test('a config in UTF-8 may contain a zero byte', () => {
+  expect(readUtf8File(save(Buffer.from('separator=\0')))).toBe('separator=\0')
+})
+
 test.each(['\uFEFF{}', '{}'])('a config in UTF-16 is refused with the right advice', (text) => {
   expect(() => readUtf8File(save(Buffer.from(text, 'utf16le')))).toThrow('iconv -f UTF-16')
 })

@@ -51,7 +51,7 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   upstream.behaviour = respondWith({ answers: ['alias.example. 300 CNAME nas.Local.'] })
   expect(await get('dns/explain?name=alias.example')).toMatchObject({
     rcode: 'NXDOMAIN',
-    hint: 'names below local. are forwarded only if dns.forward_zones lists their domain',
+    hint: "the alias's target nas.Local. has no answer: names below local. are forwarded only if dns.forward_zones lists their domain",
   })
   const types: unknown[] = []
   upstream.behaviour = (query, reply) => {

@@ -428,7 +428,7 @@ export function createEngine(
   const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }
   const hostDrains = new HostDrains(hostDrainDeps)
   const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials, gaps: probes.gaps }
-  const releases = new Releases(changeDeps, settings.releasesMax ?? 100)
+  const releases = new Releases({ ...changeDeps, copy: ports.copy }, settings.releasesMax ?? 100)
   return {
     registry,
     durable,

@@ -136,10 +136,7 @@ export interface DurableStore {
   commit(write: StoreWrite): Promise<{ readonly revision: Revision } | 'conflict'>
 }
 
-/**
- * Best-effort local storage that survives restarts. Entries are written within 1 s, and callers
- * never wait.
- */
+/** Best-effort local storage that survives restarts. Entries are written within 1 s. */
 export interface EphemeralStore {
   /**
    * Loads the previous process's entries in pages, in key order. Other work runs between the pages.
@@ -151,6 +148,8 @@ export interface EphemeralStore {
    * the entry.
    */
   put(key: string, encode: (() => string) | undefined): void
+  /** Writes the pending entries at once. Also resolves if the disk is full. */
+  flush(): Promise<void>
   /**
    * Makes the store write each entry atomically with the pending write of its partner, whose key
    * `partnerOf` returns. Absent from a store that writes all pending entries atomically.

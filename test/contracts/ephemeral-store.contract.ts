@@ -54,6 +54,13 @@ export function ephemeralStoreContract(
       expect(encoded).toBe(1)
     })
 
+    test('two flushes at once both wait for the pending entries', async () => {
+      const encoded: string[] = []
+      for (let i = 0; i < 5000; i++) subject.copy.put(`k${i}`, () => `${encoded.push('')}`)
+      await Promise.race([subject.copy.flush(), subject.copy.flush()])
+      expect(encoded).toHaveLength(5000)
+    })
+
     test('many entries are all written and read back', async () => {
       // More data than fits into one write.
       const more = 'x'.repeat(1_000)

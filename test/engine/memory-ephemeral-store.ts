@@ -18,4 +18,6 @@ export class MemoryEphemeralStore implements EphemeralStore {
     if (encode === undefined) this.entries.delete(key)
     else this.entries.set(key, encode())
   }
+
+  async flush(): Promise<void> {}
 }

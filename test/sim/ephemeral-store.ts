@@ -28,6 +28,10 @@ export class SimEphemeralStore implements EphemeralStore {
     this.#pending.set(key, encode)
   }
 
+  async flush(): Promise<void> {
+    this.#write()
+  }
+
   /** The process was killed: what was not yet written is lost. */
   crash(): void {
     this.#pending.clear()

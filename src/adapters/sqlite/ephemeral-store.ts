@@ -45,8 +45,8 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   /** Number of entries in the write that is in progress. */
   #writing = 0
   #timer: NodeJS.Timeout | undefined
-  /** The most recent flush that the timer started. */
-  #lastFlush: Promise<void> | undefined
+  /** Flushes run one after the other. */
+  #lastFlush = Promise.resolve()
   #isClosing = false
   #partnerOf: ((key: string) => string) | undefined
 
@@ -91,6 +91,11 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
     this.#scheduleFlush()
   }
 
+  flush(): Promise<void> {
+    this.#lastFlush = this.#lastFlush.then(() => this.#writePending())
+    return this.#lastFlush
+  }
+
   pairEntries(partnerOf: (key: string) => string): void {
     this.#partnerOf = partnerOf
   }
@@ -103,28 +108,27 @@ export class SqliteEphemeralStore implements EphemeralStore, AsyncDisposable {
   /** Writes the pending entries, then closes the file. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosing = true
-    clearTimeout(this.#timer)
-    await this.#lastFlush
-    await this.#flush()
+    await this.flush()
     await this.#thread.close()
   }
 
   /**
    * Writes all currently pending entries. If the disk is full, they stay queued for the next flush.
    */
-  async #flush(): Promise<void> {
+  async #writePending(): Promise<void> {
     for (let remaining = this.#pending.size; remaining > 0;) {
       const written = await this.#writeBatch()
       if (written === 0) break
       remaining -= written
     }
+    clearTimeout(this.#timer)
     this.#timer = undefined
     if (this.#pending.size > 0) this.#scheduleFlush()
   }
 
   #scheduleFlush(): void {
     if (this.#isClosing) return
-    this.#timer ??= setTimeout(() => void (this.#lastFlush = this.#flush()), BATCH_MS)
+    this.#timer ??= setTimeout(() => void this.flush(), BATCH_MS)
   }
 
   /** Writes one batch and returns the number of entries written. */

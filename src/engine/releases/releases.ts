@@ -28,7 +28,7 @@ import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import { tryAssessing, type Guard, type Judgement } from '../guard/guard.ts'
 import { throwIfRefused } from '../../core/risks/refusal.ts'
-import type { EngineClock } from '../ports.ts'
+import type { EngineClock, EphemeralStore } from '../ports.ts'
 import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
 import type { LocalNames } from '../risks/local-names.ts'
 import { withoutDot } from '../risks/risk-reporter.ts'
@@ -92,6 +92,7 @@ export interface Released<Outcome> {
 
 interface Deps extends TrialDeps {
   readonly guard: Guard
+  readonly copy: Pick<EphemeralStore, 'flush'>
   readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofServices'>
   readonly localNames: Pick<LocalNames, 'nameOf'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
@@ -225,6 +226,8 @@ class Release<W extends Action, Outcome> {
     this.#hasVouched = false
     await this.#plan()
     if (!this.#judgeTrials().every(({ isReady }) => isReady)) return undefined
+    // The switch may rely on an instance being unhealthy, so a crash must not keep only the switch.
+    await this.#deps.copy.flush()
     try {
       await this.#change.sync(this.#grant)
     } catch (error) {

@@ -18,10 +18,10 @@ function answerOf({ member }: SimHost) {
 }
 
 /** Starts a cluster in which `table` serves. The addresses in `working` pass their checks. */
-async function start(table: object, working: readonly string[]) {
-  const cluster = await startCheckedCluster(3)
+async function start(table: object, working: readonly string[], size = 3) {
+  const cluster = await startCheckedCluster(size)
   const { sim, force } = cluster
-  const [a, b, c] = sim.hosts as [SimHost, SimHost, SimHost]
+  const [a, b = a, c = a] = sim.hosts as [SimHost, SimHost?, SimHost?]
   for (const address of working) force(sim.hosts, PASSED, address)
   const first = follow(release(a.member, WEB, table))
   await sim.pass(10_000)
@@ -118,3 +118,17 @@ test.each([1, 2, 3])(
     expect([repeated.state, served().toSorted()]).toEqual(['done', green.toSorted()])
   },
 )
+
+test('a server that dies right after a switch still knows which instance has failed', async () => {
+  const [dead, blue, green] = addresses(2, 3) as [string, string, string]
+  const instances = [...labelled([dead, blue], '1'), ...labelled([green], '2')]
+  const table = { instances, check: { type: 'tcp', interval: '1m' } }
+  const { sim, a, force, served } = await start({ ...table, route: 'v=2' }, [dead, blue, green], 1)
+  force(sim.hosts, REFUSED, dead)
+  follow(release(a.member, WEB, { ...table, route: 'v=1' }))
+  for (let ms = 0; served().includes(green) && ms < 10_000; ms++) await sim.pass(1)
+  a.kill(false)
+  void a.start()
+  for (let ms = 0; !a.isStarted && ms < 10_000; ms++) await sim.pass(1)
+  expect(served()).toEqual([blue])
+})

@@ -106,7 +106,7 @@ export const CLIENTS: readonly ClientProgram[] = [
   },
   PYTHON_3_CLIENT,
   {
-    name: 'Go nacos-sdk-go 2.3.5',
+    name: 'Go nacos-sdk-go 2.3.6',
     prepare: shell(`cd go; CGO_ENABLED=0 go build -buildvcs=false -o '${GO}/client' .`),
     needs: `${GO}/client`,
     run: () => [`${GO}/client`],

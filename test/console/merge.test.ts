@@ -42,10 +42,10 @@ test('conflicting edits of one line are both shown', () => {
   expect(parts.at(-1)).toEqual({ same: [''] })
 })
 
-test('a one-sided or identical edit merges without conflict', () => {
+test('a one-sided or identical edit merges without conflict', async () => {
   const line = constantFrom('', 'a', 'b', 'c: 1', '  d')
   const text = array(line, { maxLength: 8 }).map((lines) => lines.join('\n'))
-  assert(
+  await assert(
     property(text, text, (base, mine) => {
       expect(mergedTextOf(mergeThreeWay(base, mine, base))).toBe(mine)
       expect(mergedTextOf(mergeThreeWay(base, base, mine))).toBe(mine)
@@ -54,10 +54,10 @@ test('a one-sided or identical edit merges without conflict', () => {
   )
 })
 
-test('a diff contains each line of both texts once and in order', () => {
+test('a diff contains each line of both texts once and in order', async () => {
   const line = constantFrom('', 'a', 'abc', 'abd', 'c: 1', 'c: 2')
   const lines = array(line, { minLength: 1, maxLength: 10 })
-  assert(
+  await assert(
     property(lines, lines, (a, b) => {
       const { rows } = diffTexts(`${a.join('\n')}\n`, `${b.join('\n')}\n`)
       expect(rows.flatMap((row) => row.a ?? [])).toEqual([...a.keys()])

@@ -20,9 +20,9 @@ test('picks the longest idle connection of the largest client, or of a given cli
   expect(connections.longestIdle('c')).toBeUndefined()
 })
 
-test('matches a full scan after any sequence of add, use and delete', () => {
+test('matches a full scan after any sequence of add, use and delete', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'use', 'delete'), fc.nat(4), fc.nat(9))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const connections = new ConnectionsByClient<TestConnection>()
       // In the order of their last use.

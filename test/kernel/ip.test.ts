@@ -34,10 +34,10 @@ describe('an IPv4 literal', () => {
     expect(isIPv4(text)).toBe(false)
   })
 
-  test('is accepted exactly when Node accepts it', () => {
+  test('is accepted exactly when Node accepts it', async () => {
     const octet = fc.oneof(fc.nat(300).map(String), fc.constantFrom('', '0', '00', '007', '1e1'))
     const text = fc.array(octet, { minLength: 3, maxLength: 5 }).map((parts) => parts.join('.'))
-    fc.assert(fc.property(text, (ip) => isIPv4(ip) === nodeIsIPv4(ip)))
+    await fc.assert(fc.property(text, (ip) => isIPv4(ip) === nodeIsIPv4(ip)))
   })
 })
 
@@ -82,10 +82,10 @@ describe('an IPv6 literal', () => {
     expect(parseIPv6(text)).toBeUndefined()
   })
 
-  test('is accepted exactly when Node accepts it', () => {
+  test('is accepted exactly when Node accepts it', async () => {
     const group = fc.constantFrom('', '0', '1', 'ffff', 'abcd', '12345', 'g', '1.2.3.4', '1.2.3')
     const text = fc.array(group, { minLength: 1, maxLength: 10 }).map((parts) => parts.join(':'))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(text, fc.ipV6()), (ip) => {
         expect(parseIPv6(ip) !== undefined).toBe(isIP(ip) === 6)
       }),
@@ -111,7 +111,7 @@ describe('an IPv6 address is formatted', () => {
     expect(formatIPv6(parseIPv6(text) ?? new Uint8Array())).toBe(expected)
   })
 
-  test('as Node formats it', () => {
+  test('as Node formats it', async () => {
     const group = fc.oneof(
       fc.constant('0'),
       fc.nat(0xffff).map((value) => value.toString(16)),
@@ -119,7 +119,7 @@ describe('an IPv6 address is formatted', () => {
     // Avoid 96 leading zero bits, because IPv4-compatible dotted addresses are deprecated.
     const first = fc.integer({ min: 1, max: 0xffff }).map((value) => value.toString(16))
     const groups = fc.tuple(first, fc.array(group, { minLength: 7, maxLength: 7 }))
-    fc.assert(
+    await fc.assert(
       fc.property(groups, ([head, tail]) => {
         const text = [head, ...tail].join(':')
         const { address } = new SocketAddress({ address: text, family: 'ipv6' })

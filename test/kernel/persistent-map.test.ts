@@ -17,8 +17,8 @@ function apply(map: PersistentMap<string, number>, step: Step): PersistentMap<st
 }
 
 describe('a persistent map', () => {
-  test('behaves like a Map and never changes an older version', () => {
-    fc.assert(
+  test('behaves like a Map and never changes an older version', async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const plain = new Map<string, number>()
         const history: (readonly [PersistentMap<string, number>, Map<string, number>])[] = []
@@ -34,8 +34,8 @@ describe('a persistent map', () => {
     )
   })
 
-  test('iterates in a deterministic order, so that runs can be compared', () => {
-    fc.assert(
+  test('iterates in a deterministic order, so that runs can be compared', async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const keys = () => [...all.reduce(apply, emptyMap<string, number>()).keys()]
         expect(keys()).toEqual(keys())

@@ -19,7 +19,7 @@ function wordOf<T>(table: Readonly<Record<string, T>>): fc.Arbitrary<[string, T]
   return fc.oneof(...rows)
 }
 
-test('a duration is the sum of its terms', () => {
+test('a duration is the sum of its terms', async () => {
   const unit = wordOf({
     's sec seconds': 1e3,
     'm min minute': 6e4,
@@ -28,7 +28,7 @@ test('a duration is the sum of its terms', () => {
     'w week': 6048e5,
   })
   const term = fc.tuple(fc.nat(99_999), space, unit)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(term, { minLength: 1, maxLength: 3 }), space, (terms, gap) => {
       const text = terms.map(([n, blank, [name]]) => `${n / 100}${blank}${name}`).join(gap)
       expect(parseDuration(text)).toBe(
@@ -48,7 +48,7 @@ test('a compact duration has no fractions, spaces or long units', () => {
   expect(texts.map((text) => parseCompactDuration(text, 1) ?? 0)).toEqual([90, 54e5, 5, 0, 0, 0, 0])
 })
 
-test('a size is decimal unless its unit has an i', () => {
+test('a size is decimal unless its unit has an i', async () => {
   const unit = wordOf({
     'b bytes': 1,
     'k kb': 1e3,
@@ -60,7 +60,7 @@ test('a size is decimal unless its unit has an i', () => {
     'gi gib': 2 ** 30,
     'ti tib': 2 ** 40,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(8_000), space, unit, (eighths, blank, [name, bytes]) => {
       expect(parseSize(`${eighths / 8}${blank}${name}`)).toBe(Math.floor((eighths * bytes) / 8))
     }),
@@ -74,7 +74,7 @@ test.each(['', '512', '1iB', '-1M', '1,5G', '1Gbit', '999999999999T'])(
   },
 )
 
-test('a boolean or keyword means the same in any case, and nothing else is accepted', () => {
+test('a boolean or keyword means the same in any case, and nothing else is accepted', async () => {
   const booleans = wordOf({
     'true yes on t y 1': true,
     'false no off f n 0': false,
@@ -86,7 +86,7 @@ test('a boolean or keyword means the same in any case, and nothing else is accep
     info: 'info',
     '0 warn yam': undefined,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(booleans, keywords, ([flag, value], [word, name]) => {
       expect(parseBoolean(flag)).toBe(value)
       expect(parseChoice(word, ['yaml', 'off', 'info'])).toBe(name)
@@ -94,8 +94,8 @@ test('a boolean or keyword means the same in any case, and nothing else is accep
   )
 })
 
-test('a time of day means the same on the 12-hour and the 24-hour clock', () => {
-  fc.assert(
+test('a time of day means the same on the 12-hour and the 24-hour clock', async () => {
+  await fc.assert(
     fc.property(fc.nat(23), fc.nat(59), (hour, minute) => {
       const clock12 = `${hour % 12 || 12}:${pad(minute)} ${hour < 12 ? 'am' : 'PM'}`
       for (const text of [`${hour}:${pad(minute)}`, `${pad(hour)}:${pad(minute)}:00`, clock12]) {
@@ -105,8 +105,8 @@ test('a time of day means the same on the 12-hour and the 24-hour clock', () => 
   )
 })
 
-test('every spelling of a UTC offset takes effect', () => {
-  fc.assert(
+test('every spelling of a UTC offset takes effect', async () => {
+  await fc.assert(
     fc.property(fc.nat(1_439), fc.integer({ min: -48, max: 56 }), space, (ago, quarters, gap) => {
       const at = NOW - ago * 60_000
       const [date, time] = new Date(at + quarters * 900_000).toISOString().slice(0, 16).split('T')
@@ -134,8 +134,8 @@ test.each(['14:03 CET', '14:03[Europe/Paris]', '24:00', '13:00 pm', '2026-02-30'
   (text) => expect(parseTime(text, NOW)).toBeUndefined(),
 )
 
-test('an address keeps its bytes and its port, with or without brackets', () => {
-  fc.assert(
+test('an address keeps its bytes and its port, with or without brackets', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), fc.integer({ min: 1, max: 65_535 }), (ip, port) => {
       const host = ip.includes(':') ? `[${ip}]` : ip
       expect(parseIpBytes(parseIpAddress(host) ?? '')).toEqual(parseIpBytes(ip))

@@ -5,7 +5,7 @@ import { execSync } from 'node:child_process'
 import { globSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { array, constantFrom, dictionary, record, sample, uniqueArray } from 'fast-check'
+import { array, constantFrom, dictionary, noBias, record, sample, uniqueArray } from 'fast-check'
 import { stringify } from 'smol-toml'
 import { play, type Outcome, type Scenario, type Step, type Version } from './play-inputs.ts'
 import { RELEASES } from './releases.ts'
@@ -47,7 +47,7 @@ function scenarioOfPage(title: string, page: string): Scenario {
 }
 
 /** Returns sequences of service files that share few names, so that names move and collide. */
-function randomScenarios(): readonly Scenario[] {
+async function randomScenarios(): Promise<readonly Scenario[]> {
   const services = ['blue', 'green', 'live']
   const values = ['v1', 'v2', 'v1', 'v2', 'a b', 'web:2', '/api/*', '~1.2', '"x"', '<5', 'a||b']
   const pair = record({
@@ -66,7 +66,8 @@ function randomScenarios(): readonly Scenario[] {
     flags: constantFrom(...Array<string>(4).fill('--owner a --prune'), '--owner a', '--force'),
   })
   const runs = array(run, { minLength: 3, maxLength: 3 })
-  return sample(runs, { seed: 1, numRuns: RANDOM_SCENARIOS, unbiased: true }).map((all, n) => {
+  const samples = await sample(noBias(runs), { seed: 1, numRuns: RANDOM_SCENARIOS })
+  return samples.map((all, n) => {
     const steps = all.map(({ listed, flags }) => {
       const tables = listed.map(({ name, labels, pair: { key, value }, use, policy }) => {
         const net = `10.0.${services.indexOf(name)}`
@@ -105,7 +106,7 @@ const pages = globSync(['README.md', 'docs/**/*.md'], { cwd: release.path })
   .toSorted()
   .map((path) => scenarioOfPage(path, readFileSync(join(release.path, path), 'utf8')))
 let lines = ''
-for (const scenario of [...pages, ...randomScenarios()]) {
+for (const scenario of [...pages, ...(await randomScenarios())]) {
   if (scenario.steps.length === 0) continue
   const outcomes = await Array.fromAsync(play(version, scenario))
   const steps: (Step & Outcome)[] = []

@@ -27,9 +27,9 @@ test("tests get their own options, but none of the host's settings", () => {
   })
 })
 
-test('this run has its own home and settings, and a fixed seed', () => {
+test('this run has its own home and settings, and a fixed seed', async () => {
   expect(homedir()).toBe(join(tmpdir(), 'home'))
   expect(readFileSync(process.env['CAIRN_CONFIG'] ?? '', 'utf8')).toBe('')
   expect(process.env['npm_lifecycle_event']).toBeUndefined()
-  expect(fc.sample(fc.integer())).toEqual(fc.sample(fc.integer()))
+  expect(await fc.sample(fc.integer())).toEqual(await fc.sample(fc.integer()))
 })

@@ -32,7 +32,7 @@ const configs = fc.uniqueArray(config, { selector: (one) => `${one.group}/${one.
 
 test('configs round-trip through pack and unpack', async () => {
   await fc.assert(
-    fc.asyncProperty(configs, async (packed) => {
+    fc.property(configs, async (packed) => {
       const { configs, others } = await unpackConfigs(await buffer(packConfigs(packed)))
       expect(configs).toEqual(packed)
       expect(others).toEqual([])

@@ -66,7 +66,7 @@ test('random requests cause no internal error, and the stored data loads on rest
   const client = await fixture.connect()
   const answered = new Set<unknown>()
   await fc.assert(
-    fc.asyncProperty(request, async ([name, body]) => {
+    fc.property(request, async ([name, body]) => {
       const { json } = await client.request(name, body)
       answered.add(json['errorCode'])
       expect(fixture.faults).toEqual([])

@@ -107,7 +107,7 @@ test('configs exported from one server import identically on another', async () 
   })
   const flag = fc.constantFrom(`${V1}?exportV2=true&tenant=`, `${V3}/export?namespaceId=public`)
   await fc.assert(
-    fc.asyncProperty(configs, flag, async (configs, query) => {
+    fc.property(configs, flag, async (configs, query) => {
       await using source = new HttpFixture()
       await using target = new HttpFixture()
       for (const config of configs) await publish(source, config)

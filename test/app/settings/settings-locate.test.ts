@@ -63,13 +63,13 @@ test('valid settings are read without looking for positions, which would slow ev
   expect(() => rows.find(({ key }) => key === 'dns.ttl')?.origin).toThrow('looked for a position')
 })
 
-test('terminates on any input', () => {
+test('terminates on any input', async () => {
   const piece = constantFrom('[', ']', '{', '}', '"', "'", '"""', '=', '.', '\n', '#', ',', 'a')
   const noise = oneof(
     string(),
     array(piece).map((pieces) => pieces.join('')),
   )
-  assert(
+  await assert(
     property(noise, (text) => {
       locateTomlKeys(text)
     }),

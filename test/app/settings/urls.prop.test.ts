@@ -11,8 +11,8 @@ function isAllowed(host: string, entry: string): boolean {
   return checkOrigin({ method: 'GET', headers: { host } }, hosts) === undefined
 }
 
-test('a server address without a scheme keeps its host, port and path', () => {
-  fc.assert(
+test('a server address without a scheme keeps its host, port and path', async () => {
+  await fc.assert(
     fc.property(fc.oneof(names, fc.ipV4(), fc.constant('[::1]')), ports, (host, port) => {
       expect(parseServerUrl(`${host}:${port}/a`)).toBe(`http://${host}:${port}/a`)
       expect(parseServerUrl(host)).toBe(`http://${host}:8848`)
@@ -26,8 +26,8 @@ test.each(['', '8848', ':8848', 'ftp://a', 'http:/a', 'http://', 'a:0', 'a b'])(
   (text) => expect(parseServerUrl(text)).toBeUndefined(),
 )
 
-test('an entry of http.hosts allows the name that it spells, and no other', () => {
-  fc.assert(
+test('an entry of http.hosts allows the name that it spells, and no other', async () => {
+  await fc.assert(
     fc.property(names, ports, (name, port) => {
       for (const entry of [name.toUpperCase(), `${name}.`, `${name}:${port}`, `https://${name}/`]) {
         expect([isAllowed(`${name}:${port}`, entry), isAllowed(`a.${name}`, entry)]).toEqual([

@@ -220,7 +220,7 @@ describe('in any sequence of requests', () => {
     { maxLength: 8 },
   )
 
-  test('a repeated request changes nothing, and an owner removes only its own instances', () => {
+  test('a repeated request changes nothing, and an owner removes only its own instances', async () => {
     const property = fc.property(requests, (sequence) => {
       const service = new Service()
       for (const { table, owner, isPrune } of sequence) {
@@ -240,6 +240,6 @@ describe('in any sequence of requests', () => {
         ]).toEqual([undefined])
       }
     })
-    fc.assert(property, { numRuns: 150 })
+    await fc.assert(property, { numRuns: 150 })
   })
 })

@@ -99,16 +99,16 @@ const message: fc.Arbitrary<DistroMessage> = fc.oneof(
   }),
 )
 
-test('messages survive a round trip', () => {
-  fc.assert(
+test('messages survive a round trip', async () => {
+  await fc.assert(
     fc.property(message, (original) => {
       expect(decodeDistroMessage(encodeDistroMessage(original))).toEqual(original)
     }),
   )
 })
 
-test('a truncated or corrupted message decodes or throws a CairnError', () => {
-  fc.assert(
+test('a truncated or corrupted message decodes or throws a CairnError', async () => {
+  await fc.assert(
     fc.property(message, fc.nat(), fc.nat(255), (original, at, byte) => {
       const bytes = Uint8Array.from(encodeDistroMessage(original))
       bytes[at % bytes.length] = byte

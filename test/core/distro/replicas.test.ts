@@ -51,9 +51,9 @@ const ANY = fc.record({
   stage: fc.constantFrom(OPEN, CLOSED, GONE),
 })
 
-test('the digests do not depend on the order in which records arrive', () => {
-  fc.assert(
-    fc.property(fc.array(ANY, { maxLength: 6 }), fc.infiniteStream(fc.nat()), (sent, draws) => {
+test('the digests do not depend on the order in which records arrive', async () => {
+  await fc.assert(
+    fc.property(fc.array(ANY, { maxLength: 6 }), fc.iterator(fc.nat()), (sent, draws) => {
       const take = (order: typeof sent): Replicas => {
         const replicas = new Replicas(100)
         for (const { i, ...version } of order) {

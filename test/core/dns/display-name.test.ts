@@ -27,10 +27,10 @@ test.each([
   expect(displayName(service, ALIASES)).toBe(name)
 })
 
-test('a displayed name is a host name that leads back to its service', () => {
+test('a displayed name is a host name that leads back to its service', async () => {
   const unit = constantFrom('a', 'x', 'n', '5', 'f', '_', '-', '.', ':', 'default', 'z'.repeat(30))
   const text = string({ unit, minLength: 1, maxLength: 6 })
-  assert(
+  await assert(
     property(text, option(text), option(text), (name, group, namespace) => {
       const service = ref(name, group ?? undefined, namespace ?? undefined)
       const labels = displayName(service, ALIASES).split('.')

@@ -226,9 +226,9 @@ describe('any valid variant of a name', () => {
     expect(canonicalLabels([':'.repeat(16)])).toBeUndefined()
   })
 
-  test('arbitrary octets never throw, and canonicalization is idempotent', () => {
+  test('arbitrary octets never throw, and canonicalization is idempotent', async () => {
     const octets = fc.array(fc.integer({ min: 0, max: 255 }), { minLength: 1, maxLength: 63 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(octets, { maxLength: 6 }), (labels) => {
         const raw = labels.map((codes) => String.fromCharCode(...codes).replace(/[A-Z]/g, 'a'))
         const canonical = canonicalLabels(raw)
@@ -272,8 +272,8 @@ function fold(text: string): string {
 const HOST_NAME_SAFE = /^(?!-)[a-z0-9_-]+(?<!-)$/
 
 describe('legal Nacos names', () => {
-  test('encoding uses safe characters and decodes to the lowercased name', () => {
-    fc.assert(
+  test('encoding uses safe characters and decodes to the lowercased name', async () => {
+    await fc.assert(
       fc.property(legalService, legalGroup, legalNamespace, (service, group, namespace) => {
         const labels = encodeServiceLabels(service)
         expect(labels.map((label) => decodeLabel(label)).join('.')).toBe(fold(service))
@@ -289,8 +289,8 @@ describe('legal Nacos names', () => {
     )
   })
 
-  test('every name of a service canonicalizes to its full name', () => {
-    fc.assert(
+  test('every name of a service canonicalizes to its full name', async () => {
+    await fc.assert(
       fc.property(legalService, legalGroup, (service, group) => {
         for (const candidate of [ref(service), ref(service, group), ref(service, group, 'x-1')]) {
           const names = serviceNames(candidate)

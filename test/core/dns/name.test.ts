@@ -88,8 +88,8 @@ describe('wire to presentation', () => {
     )
   })
 
-  test('a name survives formatting and parsing', () => {
-    fc.assert(
+  test('a name survives formatting and parsing', async () => {
+    await fc.assert(
       fc.property(wireName, (wire) => {
         expect(parseName(formatName(wire))).toEqual(wire)
       }),
@@ -97,8 +97,8 @@ describe('wire to presentation', () => {
     )
   })
 
-  test('parsing and formatting is idempotent', () => {
-    fc.assert(
+  test('parsing and formatting is idempotent', async () => {
+    await fc.assert(
       fc.property(anyText({ maxLength: 70 }), (text) => {
         let wire: Uint8Array
         try {
@@ -142,8 +142,8 @@ describe('name operations', () => {
     expect(isSubdomain(parseName(child), parseName(parent))).toBe(expected)
   })
 
-  test('labels split and join', () => {
-    fc.assert(
+  test('labels split and join', async () => {
+    await fc.assert(
       fc.property(wireName, (wire) => {
         const labels = splitLabels(wire)
         expect(prefixName(labels, ROOT)).toEqual(wire)

@@ -43,8 +43,8 @@ const ops: fc.Arbitrary<Op[]> = fc.array(
   { maxLength: 80 },
 )
 
-test('the timer wheel matches a full scan: never early, at most one slot late', () => {
-  fc.assert(
+test('the timer wheel matches a full scan: never early, at most one slot late', async () => {
+  await fc.assert(
     fc.property(ops, fc.nat(10_000), (all, start) => {
       const wheel = new PlainLeases(start)
       const naive = new Map<number, NaiveLease>()
@@ -67,8 +67,8 @@ test('the timer wheel matches a full scan: never early, at most one slot late', 
   )
 })
 
-test('bounded scans eventually find the same leases', () => {
-  fc.assert(
+test('bounded scans eventually find the same leases', async () => {
+  await fc.assert(
     fc.property(fc.array(anyTimes, { minLength: 1, maxLength: 40 }), fc.integer(), (all, seed) => {
       const lookMax = 1 + (Math.abs(seed) % 7)
       const wheel = new PlainLeases()

@@ -64,43 +64,46 @@ describe('a routed list', () => {
     api: fc.constantFrom('v1', 'v2', 'grpc'),
   })
 
-  test.each([true, false])('has the instances and shares of DNS (fail-open: %s)', (failOpen) => {
-    const dns = new DnsFixture({ table: { failOpen } })
-    const property = fc.property(
-      anyService,
-      ({ instances, rules, protectThreshold, hasRoles, api }) => {
-        const registered = Array.from(instances, ({ state, version, ...fields }, i): Instance => {
-          const metadata = { version, 'dns.standby': String(state === 'standby') }
-          return {
-            ...at(`10.0.0.${i}`, {
-              ...fields,
-              port: 80 + i,
-              metadata,
-              enabled: state !== 'disabled',
-            }),
-            drain: state === 'drained' ? DRAIN : undefined,
-            far: state === 'far' || undefined,
-          }
-        })
-        dns.put(WEB, registered, { ...withMetadata({ ...ROUTED, ...rules }), protectThreshold })
-        setRoles(dns, WEB, hasRoles ? ['primary', 'replica', 'replica', 'contested'] : undefined)
-        const records = dns.query('web.nacos', 'SRV', { edns: 1232 }).answers.map(({ data }) => {
-          const [, weight = 0, port = 0] = data.split(' ').map(Number)
-          return { weight, port }
-        })
-        const hosts = listHosts(dns, { api, failOpen })
-        const usable = hosts.filter(({ healthy }) => healthy)
-        const listed = sharesByPort(usable)
-        const answered = sharesByPort(records)
-        expect(new Set(listed.keys())).toEqual(new Set(answered.keys()))
-        for (const [port, share] of answered) expect(listed.get(port)).toBeCloseTo(share, 2)
-        expect(hosts).toHaveLength(
-          records.length || registered.filter((each) => each.enabled).length || registered.length,
-        )
-      },
-    )
-    fc.assert(property, { numRuns: 300 })
-  })
+  test.each([true, false])(
+    'has the instances and shares of DNS (fail-open: %s)',
+    async (failOpen) => {
+      const dns = new DnsFixture({ table: { failOpen } })
+      const property = fc.property(
+        anyService,
+        ({ instances, rules, protectThreshold, hasRoles, api }) => {
+          const registered = Array.from(instances, ({ state, version, ...fields }, i): Instance => {
+            const metadata = { version, 'dns.standby': String(state === 'standby') }
+            return {
+              ...at(`10.0.0.${i}`, {
+                ...fields,
+                port: 80 + i,
+                metadata,
+                enabled: state !== 'disabled',
+              }),
+              drain: state === 'drained' ? DRAIN : undefined,
+              far: state === 'far' || undefined,
+            }
+          })
+          dns.put(WEB, registered, { ...withMetadata({ ...ROUTED, ...rules }), protectThreshold })
+          setRoles(dns, WEB, hasRoles ? ['primary', 'replica', 'replica', 'contested'] : undefined)
+          const records = dns.query('web.nacos', 'SRV', { edns: 1232 }).answers.map(({ data }) => {
+            const [, weight = 0, port = 0] = data.split(' ').map(Number)
+            return { weight, port }
+          })
+          const hosts = listHosts(dns, { api, failOpen })
+          const usable = hosts.filter(({ healthy }) => healthy)
+          const listed = sharesByPort(usable)
+          const answered = sharesByPort(records)
+          expect(new Set(listed.keys())).toEqual(new Set(answered.keys()))
+          for (const [port, share] of answered) expect(listed.get(port)).toBeCloseTo(share, 2)
+          expect(hosts).toHaveLength(
+            records.length || registered.filter((each) => each.enabled).length || registered.length,
+          )
+        },
+      )
+      await fc.assert(property, { numRuns: 300 })
+    },
+  )
 
   const fleet = [
     at('10.0.0.1', { weight: 0.5 }),

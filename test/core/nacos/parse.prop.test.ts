@@ -72,17 +72,17 @@ function expectOnlyCairnErrors(params: RequestParams): void {
   }
 }
 
-test('parsing parameters from arbitrary text never throws unexpectedly', () => {
-  fc.assert(
+test('parsing parameters from arbitrary text never throws unexpectedly', async () => {
+  await fc.assert(
     fc.property(anyText(), fc.string(), (query, form) => {
       expectOnlyCairnErrors(parseParams(query, form))
     }),
   )
 })
 
-test('parsers throw only CairnError for arbitrary values', () => {
+test('parsers throw only CairnError for arbitrary values', async () => {
   const params = fc.dictionary(fc.constantFrom(...NAMES), value, { noNullPrototype: true })
-  fc.assert(
+  await fc.assert(
     fc.property(params, (values) =>
       expectOnlyCairnErrors(new Map(Object.entries(values)) as RequestParams),
     ),
@@ -90,10 +90,10 @@ test('parsers throw only CairnError for arbitrary values', () => {
   )
 })
 
-test('form-encoded values round-trip', () => {
+test('form-encoded values round-trip', async () => {
   const texts = fc.string({ unit: 'grapheme', maxLength: 10 })
   const names = fc.constantFrom<ParamName>('ip', 'metadata', 'beat', 'selector', 'name')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.tuple(names, texts), { selector: ([name]) => name }), (pairs) => {
       const form = new URLSearchParams(pairs).toString()
       const expected = new Map(pairs.map(([name, text]) => [name, text.trim()]))
@@ -103,13 +103,13 @@ test('form-encoded values round-trip', () => {
   )
 })
 
-test('metadata round-trips, including prototype keys', () => {
+test('metadata round-trips, including prototype keys', async () => {
   const key = fc.oneof(
     fc.string({ unit: 'grapheme', maxLength: 20 }),
     fc.constantFrom('__proto__', 'constructor', 'prototype', 'hasOwnProperty', '0'),
   )
   const texts = fc.string({ unit: 'grapheme', maxLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.tuple(key, texts), { selector: ([k]) => k }), (pairs) => {
       const json = metadataJson(new Map(pairs))
       const metadata = parseMetadata(json, LIMITS)

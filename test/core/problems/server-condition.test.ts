@@ -37,7 +37,7 @@ function assess(changes: Partial<ConditionFacts> = {}) {
   })
 }
 
-test('a server that has started has a fault exactly if it is not ready', () => {
+test('a server that has started has a fault exactly if it is not ready', async () => {
   const anyFacts = fc.record({
     phase: fc.constantFrom('serving', 'stopping'),
     dataDir: fc.constant('/data'),
@@ -47,7 +47,7 @@ test('a server that has started has a fault exactly if it is not ready', () => {
     isOutdated: fc.boolean(),
     tableError: fc.constantFrom(undefined, 'full'),
   })
-  for (const facts of fc.sample(anyFacts, { numRuns: 1_000 })) {
+  for (const facts of await fc.sample(anyFacts, { numRuns: 1_000 })) {
     const { reasons, faults } = assess(facts)
     expect(faults.length > 0, JSON.stringify(facts)).toBe(reasons.length > 0)
   }

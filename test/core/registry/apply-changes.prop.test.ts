@@ -48,8 +48,8 @@ const ops: fc.Arbitrary<Op[]> = fc.array(
   { maxLength: 60 },
 )
 
-test('the registry matches a model of plain maps, and shares untouched services', () => {
-  fc.assert(
+test('the registry matches a model of plain maps, and shares untouched services', async () => {
+  await fc.assert(
     fc.property(ops, (all) => {
       const naive: Naive = new Map()
       let snapshot = EMPTY_SNAPSHOT
@@ -70,8 +70,8 @@ test('the registry matches a model of plain maps, and shares untouched services'
   )
 })
 
-test('one commit of many changes equals one commit per change', () => {
-  fc.assert(
+test('one commit of many changes equals one commit per change', async () => {
+  await fc.assert(
     fc.property(ops, (all) => {
       const naive: Naive = new Map()
       const changes: RegistryChange[] = []

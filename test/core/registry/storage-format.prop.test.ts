@@ -118,8 +118,8 @@ const instances: Arbitrary<Instance> = record({
   })
 
 describe('records round-trip:', () => {
-  test('every instance, with its key', () => {
-    assert(
+  test('every instance, with its key', async () => {
+    await assert(
       property(refs, instances, (ref, instance) => {
         const place = readInstanceKey(instanceRecordKey(ref, instance.key))
         expect(place).toMatchObject({ ref, key: instance.key })
@@ -131,7 +131,7 @@ describe('records round-trip:', () => {
     )
   })
 
-  test('every service with its settings', () => {
+  test('every service with its settings', async () => {
     const text = anyText()
     const checker: Arbitrary<Checker> = oneof(
       constantFrom<Checker>({ type: 'TCP' }, { type: 'NONE' }),
@@ -153,7 +153,7 @@ describe('records round-trip:', () => {
         (entries) => new Map(entries),
       ),
     })
-    assert(
+    await assert(
       property(refs, settings, (ref, input) => {
         expect(readServiceKey(serviceRecordKey(ref))).toEqual(ref)
         expect(readServiceSettings(encodeServiceSettings(input))).toEqual({
@@ -165,7 +165,7 @@ describe('records round-trip:', () => {
     )
   })
 
-  test('every namespace', () => {
+  test('every namespace', async () => {
     const infos = record({
       id: refs.map((ref) => ref.namespace),
       name: odd,
@@ -176,7 +176,7 @@ describe('records round-trip:', () => {
         isStrict: boolean(),
       }),
     })
-    assert(
+    await assert(
       property(infos, (info) => {
         expect(readNamespace(info.id, encodeNamespace(info))).toEqual(info)
       }),
@@ -185,8 +185,8 @@ describe('records round-trip:', () => {
 })
 
 describe('the keys of records', () => {
-  test('are well-formed strings, and unique', () => {
-    assert(
+  test('are well-formed strings, and unique', async () => {
+    await assert(
       property(refs, refs, instances, (a, b, { key }) => {
         expect(instanceRecordKey(a, key).isWellFormed()).toBe(true)
         const isSame = a.namespace === b.namespace && a.group === b.group && a.name === b.name
@@ -196,8 +196,8 @@ describe('the keys of records', () => {
     )
   })
 
-  test('share a prefix only for instances of the same service', () => {
-    assert(
+  test('share a prefix only for instances of the same service', async () => {
+    await assert(
       property(refs, refs, instances, (a, b, { key }) => {
         const beginning = `${INSTANCE_PREFIX}${serviceRecordKey(a).slice(SERVICE_PREFIX.length)}/`
         expect(instanceRecordKey(a, key).startsWith(beginning)).toBe(true)
@@ -208,8 +208,8 @@ describe('the keys of records', () => {
   })
 })
 
-test('the key of an instance has all of its parts', () => {
-  assert(
+test('the key of an instance has all of its parts', async () => {
+  await assert(
     property(kinds, hosts, ports, clusters, (kind, ip, port, cluster) => {
       const key = instanceKey(kind, ip, port, cluster)
       expect(splitInstanceKey(key)).toEqual({ kind, ip, port, cluster })

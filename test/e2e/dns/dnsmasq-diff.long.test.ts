@@ -83,7 +83,7 @@ test.skipIf(!hasDnsmasq)(
   async () => {
     await using server = await TestServer.start()
     for (let seed = 1; seed <= SITES; seed++) {
-      const numbers = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 1_000 })
+      const numbers = await fc.sample(fc.noBias(fc.nat()), { seed, numRuns: 1_000 })
       const pick = (count: number): number => (numbers.pop() ?? 0) % count
       const { files, questions } = generateSite(pick)
       const flags = files.map(({ name, content }) => {

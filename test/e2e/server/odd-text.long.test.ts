@@ -34,8 +34,8 @@ function parseBack(commands: readonly string[]): readonly CommandLine[] {
   return lines.map((line) => parseCommandLine(line.split('\0'), []))
 }
 
-test('a suggested command parses back to its arguments', () => {
-  const samples = fc.sample(fc.tuple(anyText, anyText, anyText), 300)
+test('a suggested command parses back to its arguments', async () => {
+  const samples = await fc.sample(fc.tuple(anyText, anyText, anyText), { numRuns: 300 })
   const commands = samples.map(([name, address, group]) =>
     formatCommand('instance drain', [name, address], { group, nacos: true }),
   )
@@ -153,89 +153,84 @@ test('reading commands print no control character, and suggest the right service
   const names = textOf(...PRINTABLE, ...CONTROLS)
   const refs: unknown[] = []
   await run('namespace add odd')
-  const property = fc.asyncProperty(
-    names,
-    textOf('-', '.', ':'),
-    anyText,
-    async (name, group, odd) => {
-      const text = `<${odd}>`
-      // The server refuses control characters in metadata.
-      const value = text.replaceAll(/\p{Cc}/gu, '')
-      refs.push([name, group])
-      const instance = {
-        serviceName: name,
-        groupName: group,
-        clusterName: '-c',
-        ip: '127.0.0.9',
-        port: '9',
-        healthy: 'false',
-        metadata: JSON.stringify({ [value]: value, 'dns.standby': value }),
-      }
-      for (const ephemeral of ['true', 'false'])
-        await callNacosApi(server.url, 'POST', 'client/ns/instance', { ...instance, ephemeral })
-      await callNacosApi(server.url, 'PUT', 'admin/ns/service', {
-        ...instance,
-        metadata: JSON.stringify({ [value]: value, 'dns.ttl': value }),
-      })
-      const fields = ['content', 'desc', 'appName', 'configTags', 'srcUser', 'changeMessage']
-      await callNacosApi(server.url, 'POST', 'admin/cs/config', {
-        dataId: '-c',
-        groupName: '-g',
-        ...Object.fromEntries(fields.map((field) => [field, text])),
-      })
-      await run('namespace set odd --description', text)
-      using client = new GrpcClient(server.grpc)
-      await writeOverGrpc(client, { serviceName: name, groupName: group }, text)
-      // The server refuses other odd characters in the names of users and roles.
-      const user = `--server@${refs.length}`
-      const accessOutputs = [
-        await run('user add --without-password --', text),
-        await run('user add --without-password --', user),
-        await run('role allow --', user, 'odd:*:*', 'r'),
-        await run('role grant --', user, user),
-        await run('key add', `--note=${value}`, '--', user),
-      ]
-      expect(JSON.parse(await run('role show -o json --', user))).toMatchObject({ users: [user] })
-      const why = JSON.parse(await run('why -o json', `--group=${group}`, '--', name)) as {
-        name: string
-      }
-      const file = join(server.folder, 'odd.toml')
-      writeFileSync(file, `group = ${toToml(group)}\n[service.${toToml(name)}]\n`)
-      const outputs = [
-        await run('export'),
-        await run('apply --dry-run', file),
-        await run('config diff --group=-g -- -c', file),
-        await run('config watch --once --group=-g --to', `${file}.copy`, '--', '-c'),
-        await runDoctorChecks(why.name),
-        ...accessOutputs,
-      ]
-      for (const format of ['-o table', '-o json']) {
-        const results = await Promise.all([
-          ...LISTS.map((words) => run(`${words} ${format}`)),
-          ...OF_SERVICE.map((words) => run(`${words} ${format}`, `--group=${group}`, '--', name)),
-          ...OF_USER.map((words) => run(`${words} ${format} --`, user)),
-          ...OF_CONFIG.map((words) => run(`${words} ${format} --group=-g -- -c`)),
-        ])
-        expect([...outputs, ...results].filter((output) => UNSAFE.test(output))).toEqual([])
-        if (format === '-o table') outputs.push(...results)
-      }
-      const suggestions =
-        outputs.join('').match(/cairn (?:why|history|instance delete|service show) .+/g) ?? []
-      expect(outputs[1]).toContain('cairn instance delete')
-      expect(outputs.join('')).toContain('For the instances, run:')
-      expect(readFileSync(`${file}.copy`, 'utf8')).toBe(text)
-      for (const { args, options, errors, server: url } of parseBack(suggestions)) {
-        expect([errors, url]).toEqual([[], undefined])
-        // `cairn doctor` suggests the DNS name.
-        if (args[0] === why.name) continue
-        expect(refs).toContainEqual([args[1] ?? args[0], options.get('group')])
-      }
-      expect(await run('config get --group=-g -- -c')).toBe(text)
-      expect(JSON.parse(await run('config get -o json --group=-g -- -c'))).toMatchObject([
-        { content: text },
+  const property = fc.property(names, textOf('-', '.', ':'), anyText, async (name, group, odd) => {
+    const text = `<${odd}>`
+    // The server refuses control characters in metadata.
+    const value = text.replaceAll(/\p{Cc}/gu, '')
+    refs.push([name, group])
+    const instance = {
+      serviceName: name,
+      groupName: group,
+      clusterName: '-c',
+      ip: '127.0.0.9',
+      port: '9',
+      healthy: 'false',
+      metadata: JSON.stringify({ [value]: value, 'dns.standby': value }),
+    }
+    for (const ephemeral of ['true', 'false'])
+      await callNacosApi(server.url, 'POST', 'client/ns/instance', { ...instance, ephemeral })
+    await callNacosApi(server.url, 'PUT', 'admin/ns/service', {
+      ...instance,
+      metadata: JSON.stringify({ [value]: value, 'dns.ttl': value }),
+    })
+    const fields = ['content', 'desc', 'appName', 'configTags', 'srcUser', 'changeMessage']
+    await callNacosApi(server.url, 'POST', 'admin/cs/config', {
+      dataId: '-c',
+      groupName: '-g',
+      ...Object.fromEntries(fields.map((field) => [field, text])),
+    })
+    await run('namespace set odd --description', text)
+    using client = new GrpcClient(server.grpc)
+    await writeOverGrpc(client, { serviceName: name, groupName: group }, text)
+    // The server refuses other odd characters in the names of users and roles.
+    const user = `--server@${refs.length}`
+    const accessOutputs = [
+      await run('user add --without-password --', text),
+      await run('user add --without-password --', user),
+      await run('role allow --', user, 'odd:*:*', 'r'),
+      await run('role grant --', user, user),
+      await run('key add', `--note=${value}`, '--', user),
+    ]
+    expect(JSON.parse(await run('role show -o json --', user))).toMatchObject({ users: [user] })
+    const why = JSON.parse(await run('why -o json', `--group=${group}`, '--', name)) as {
+      name: string
+    }
+    const file = join(server.folder, 'odd.toml')
+    writeFileSync(file, `group = ${toToml(group)}\n[service.${toToml(name)}]\n`)
+    const outputs = [
+      await run('export'),
+      await run('apply --dry-run', file),
+      await run('config diff --group=-g -- -c', file),
+      await run('config watch --once --group=-g --to', `${file}.copy`, '--', '-c'),
+      await runDoctorChecks(why.name),
+      ...accessOutputs,
+    ]
+    for (const format of ['-o table', '-o json']) {
+      const results = await Promise.all([
+        ...LISTS.map((words) => run(`${words} ${format}`)),
+        ...OF_SERVICE.map((words) => run(`${words} ${format}`, `--group=${group}`, '--', name)),
+        ...OF_USER.map((words) => run(`${words} ${format} --`, user)),
+        ...OF_CONFIG.map((words) => run(`${words} ${format} --group=-g -- -c`)),
       ])
-    },
-  )
+      expect([...outputs, ...results].filter((output) => UNSAFE.test(output))).toEqual([])
+      if (format === '-o table') outputs.push(...results)
+    }
+    const suggestions =
+      outputs.join('').match(/cairn (?:why|history|instance delete|service show) .+/g) ?? []
+    expect(outputs[1]).toContain('cairn instance delete')
+    expect(outputs.join('')).toContain('For the instances, run:')
+    expect(readFileSync(`${file}.copy`, 'utf8')).toBe(text)
+    for (const { args, options, errors, server: url } of parseBack(suggestions)) {
+      expect([errors, url]).toEqual([[], undefined])
+      // `cairn doctor` suggests the DNS name.
+      if (args[0] === why.name) continue
+      expect(refs).toContainEqual([args[1] ?? args[0], options.get('group')])
+    }
+    expect(await run('config get --group=-g -- -c')).toBe(text)
+    expect(JSON.parse(await run('config get -o json --group=-g -- -c'))).toMatchObject([
+      { content: text },
+    ])
+  })
   const examples: [string, string, string][] = [["--server='\u001B[2J", '-h', CONTROLS.join('\n')]]
   await fc.assert(property, { numRuns: 10, examples, endOnFailure: true })
 })

@@ -74,7 +74,7 @@ async function start() {
 
 test('no cache holds a drained instance after the reported clearAt time', () => {
   return fc.assert(
-    fc.asyncProperty(script, async ({ caches, ttls, drainAt }) => {
+    fc.property(script, async ({ caches, ttls, drainAt }) => {
       const { clock, dns, member } = await start()
       void member.naming.register(toWrite(ORDERS), GOING)
       void member.naming.register(toWrite(ORDERS), STAYING)

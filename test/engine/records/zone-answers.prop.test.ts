@@ -46,7 +46,7 @@ async function apply(site: Site, line: string): Promise<void> {
 }
 
 test('after each random change, a stored zone answers like its export served as a file', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(change, { minLength: 10, maxLength: 30 }),
     async (changes) => {
       const site = await Site.start({ dns: new DnsFixture({ bytes: 1 << 20 }) })

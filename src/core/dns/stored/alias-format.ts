@@ -28,10 +28,7 @@ export function readGenericAlias({ type, values }: TypedValues): string | undefi
 }
 
 /** Returns true for a name below a service zone that has no query prefix. */
-export function mayBeAliasTarget(
-  target: string | undefined,
-  { services }: OtherZones,
-): target is string {
+export function mayBeAliasTarget(target: string | undefined, { services }: OtherZones): boolean {
   if (target === undefined || /^[_*]/.test(target)) return false
   const [, ...above] = listSuffixes(target)
   return above.some((apex) => services.has(apex))

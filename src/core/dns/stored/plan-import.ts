@@ -95,6 +95,7 @@ function* recognizeAliases(draft: RecordDraft, content: ImportContent, rules: Ru
     for (const [i, set] of sets.entries()) {
       const target = readGenericAlias(set)
       if (
+        target !== undefined &&
         mayBeAliasTarget(target, rules.others) &&
         !findSet(draft.setsOf(name), GENERIC_ALIAS_TYPE)
       )

@@ -124,7 +124,7 @@ function kindOf(sample: unknown): string {
 }
 
 test.each([...PLACES])('%s: the schema accepts what the parser accepts', async (_, place) => {
-  const property = fc.asyncProperty(value, async (one) => {
+  const property = fc.property(value, async (one) => {
     // Only a file that the schema rejects can be a counterexample.
     if (!isValid(place(one))) expect(await isParsed(place(one))).toBe(false)
   })
@@ -159,7 +159,7 @@ test.each(BOUNDED)('%s: the schema rejects strings that are out of range', async
   const whole = fc.tuple(integer, fc.constantFrom('', '000ms', ...UNITS.slice(1)))
   const halves = fc.tuple(fc.nat(61), fc.constantFrom('.5m', '.5h'))
   const text = fc.oneof(whole, halves).map((parts) => parts.join(''))
-  const property = fc.asyncProperty(fc.oneof(text, fc.constantFrom(...WORDS)), async (one) => {
+  const property = fc.property(fc.oneof(text, fc.constantFrom(...WORDS)), async (one) => {
     expect(isValid(place(one))).toBe(await isParsed(place(one)))
   })
   await fc.assert(property, { numRuns: 150 })

@@ -45,7 +45,7 @@ test('an alias that moves or ends takes effect at once', () => {
   expect(fixture.lookup('orders.default.live.nacos')).toBe('NXDOMAIN')
 })
 
-test('a rewritten name finds no other service than its canonical name does', () => {
+test('a rewritten name finds no other service than its canonical name does', async () => {
   const aliases = new Map([['a', 'x_a']])
   const fixture = new DnsFixture({ groupAliases: aliases, namespaceAliases: aliases })
   const parts = ['a', 'x_a', '_a', 'a_', 'default']
@@ -73,7 +73,7 @@ test('a rewritten name finds no other service than its canonical name does', () 
   )
   const noise = string({ unit: constantFrom('a', 'x', '-', '--5f'), maxLength: 2 })
   let found = 0
-  assert(
+  await assert(
     property(array(label, { minLength: 1, maxLength: 4 }), noise, (given, suffix) => {
       const labels = given.with(0, `${given[0]}${suffix}`)
       const key = parseName(`${labels.join('.')}.nacos.`)

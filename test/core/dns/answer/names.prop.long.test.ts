@@ -48,10 +48,10 @@ const fold = (id: string): string => id.replace(/[A-Z]/g, (letter) => letter.toL
  * Returns service references that are distinct even when case-folded, so their names do not
  * collide.
  */
-function sample(count: number, seed: number): readonly ServiceRef[] {
+async function sample(count: number, seed: number): Promise<readonly ServiceRef[]> {
   const found = new Map<string, ServiceRef>()
   for (let round = 0; found.size < count; round++) {
-    for (const serviceRef of fc.sample(aRef, { numRuns: count, seed: seed + round })) {
+    for (const serviceRef of await fc.sample(aRef, { numRuns: count, seed: seed + round })) {
       const id = fold(idOf(serviceRef))
       if (found.size < count && !found.has(id)) found.set(id, serviceRef)
     }
@@ -61,9 +61,9 @@ function sample(count: number, seed: number): readonly ServiceRef[] {
 
 const addressOf = (i: number): string => `10.${i >> 16}.${(i >> 8) & 255}.${i & 255}`
 
-test('each of many valid names resolves to its own service only', () => {
+test('each of many valid names resolves to its own service only', async () => {
   const count = 10_000
-  const refs = sample(count, 20_261_101)
+  const refs = await sample(count, 20_261_101)
   const fixture = new DnsFixture({ bytes: 1 << 26 })
   const fresh = fixture.table.nameCount
   for (const [i, serviceRef] of refs.entries()) fixture.putState(serviceRef, [at(addressOf(i))], i)
@@ -105,8 +105,8 @@ function isLiteral(label: string): boolean {
   return label !== '' && label.length < 64 && !/^_|--[0-9a-fA-F]{2}/.test(label)
 }
 
-test('an unregistered name is NXDOMAIN, or NODATA if it is an ancestor of a service', () => {
-  const refs = sample(400, 7)
+test('an unregistered name is NXDOMAIN, or NODATA if it is an ancestor of a service', async () => {
+  const refs = await sample(400, 7)
   const fixture = new DnsFixture({ bytes: 1 << 25 })
   const registered = refs.slice(0, 200)
   for (const [i, serviceRef] of registered.entries())
@@ -133,11 +133,11 @@ test('an unregistered name is NXDOMAIN, or NODATA if it is an ancestor of a serv
   expect(absent).toBeGreaterThan(200)
 })
 
-test('the winner of a name collision does not depend on registration order', () => {
+test('the winner of a name collision does not depend on registration order', async () => {
   const spelled: fc.Arbitrary<string[]> = fc
     .array(fc.constantFrom('order', 'Order', 'ORDER', 'orDer', 'OrdeR'), { minLength: 2 })
     .map((names) => Array.from(new Set<string>(names)))
-  fc.assert(
+  await fc.assert(
     fc.property(spelled, fc.constantFrom('', 'g', 'G'), fc.nat(), (names, group, turn) => {
       const lookup = (order: readonly string[]): string => {
         const fixture = new DnsFixture({ bytes: 1 << 20 })

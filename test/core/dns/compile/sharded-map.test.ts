@@ -8,8 +8,8 @@ const step = fc.oneof(
   fc.record({ gone: key }),
 )
 
-test('behaves like a Map', () => {
-  fc.assert(
+test('behaves like a Map', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const map = new ShardedMap<string, number | undefined>()
       const model = new Map<string, number | undefined>()

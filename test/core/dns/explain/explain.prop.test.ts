@@ -63,8 +63,8 @@ const LOCALITIES = [
   { octets: Uint8Array.of(10, 2, 0, 0), bits: 16, cluster: 'nowhere' },
 ]
 
-test('every instance is either in the answer or has a reason for its exclusion', () => {
-  fc.assert(
+test('every instance is either in the answer or has a reason for its exclusion', async () => {
+  await fc.assert(
     fc.property(
       scenario,
       fc.array(question, { minLength: 1, maxLength: 6 }),

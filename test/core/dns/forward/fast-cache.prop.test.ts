@@ -90,9 +90,9 @@ const MANY: Step = {
 }
 
 describe('the fast path with the forwarding cache', () => {
-  test('produces the same bytes and counters as the full path', () => {
+  test('produces the same bytes and counters as the full path', async () => {
     let shortCount = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(STEP, { minLength: 50, maxLength: 150 }), (steps) => {
         const full = open(false)
         const fast = open(true)

@@ -20,8 +20,8 @@ const good = answerTo(buildUpstreamRequest(QUESTION, STYLE, new SeededRng(1)).pa
   authorities: ['example. 9 SOA a.example. b.example. 5'],
 })
 
-test('random octets never throw', () => {
-  assert(
+test('random octets never throw', async () => {
+  await assert(
     property(uint8Array({ maxLength: 600 }), (bytes) => {
       readReply(bytes, QUESTION)
     }),
@@ -29,9 +29,9 @@ test('random octets never throw', () => {
   )
 })
 
-test('a mutated response never throws and respects the TTL limit', () => {
+test('a mutated response never throws and respects the TTL limit', async () => {
   const change = tuple(nat(good.length - 1), nat(255))
-  assert(
+  await assert(
     property(array(change, { minLength: 1, maxLength: 6 }), (changes) => {
       const bytes = good.slice()
       for (const [at, octet] of changes) bytes[at] = octet
@@ -42,8 +42,8 @@ test('a mutated response never throws and respects the TTL limit', () => {
   )
 })
 
-test('a request matches only its own response', () => {
-  assert(
+test('a request matches only its own response', async () => {
+  await assert(
     property(integer(), integer(), (a, b) => {
       const [first, other] = [a, b].map((seed) =>
         buildUpstreamRequest(QUESTION, STYLE, new SeededRng(seed)),

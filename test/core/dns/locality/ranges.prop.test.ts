@@ -29,9 +29,9 @@ function naive(nets: readonly PrefixEntry[], address: number): PrefixEntry | und
   return best
 }
 
-test('the longest prefix wins, and the scope excludes other networks', () => {
+test('the longest prefix wins, and the scope excludes other networks', async () => {
   const address = fc.tuple(fc.constantFrom(0, 10, 255), fc.nat(3), fc.nat(255), fc.nat(255))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(net4, { maxLength: 12 }), fc.array(address), (nets, addresses) => {
       const ranges = new PrefixMatcher(1, nets)
       for (const octets of addresses) {

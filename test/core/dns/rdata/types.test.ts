@@ -157,8 +157,8 @@ describe('each type rejects invalid data', () => {
     expect(() => parse(type, text)).toThrow(why)
   })
 
-  test('arbitrary data either round-trips or is rejected cleanly', () => {
-    fc.assert(
+  test('arbitrary data either round-trips or is rejected cleanly', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (rdata) => {
         for (const type of Object.keys(RDATA_SCHEMAS)) {
           let written: string

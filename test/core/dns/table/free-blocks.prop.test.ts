@@ -24,8 +24,8 @@ const step = fc.oneof(
   { weight: 4, arbitrary: fc.record({ give: fc.nat(1_000_000) }) },
 )
 
-test('blocks never overlap, and freed blocks coalesce', () => {
-  fc.assert(
+test('blocks never overlap, and freed blocks coalesce', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 300 }), (steps) => {
       const memory = createTable(BYTES, 1, 2)
       const blocks = new TlsfAllocator(memory)

@@ -102,9 +102,9 @@ class Model {
   }
 }
 
-test('no block is reused while a reader may see it, and none is leaked', () => {
+test('no block is reused while a reader may see it, and none is leaked', async () => {
   const empty = new Model().clear()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 120 }), (steps) => {
       const model = new Model()
       for (const action of steps) {

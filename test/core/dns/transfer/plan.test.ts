@@ -107,7 +107,7 @@ function applyTransfer(copy: Set<string>, response: readonly string[]): void {
   copy.add(response[0] ?? '')
 }
 
-test('after any saves, restarts and transfers, a higher serial gives a secondary the file', () => {
+test('after any saves, restarts and transfers, a higher serial gives a secondary the file', async () => {
   const action = fc.constantFrom('edit', 'include', 'serial', 'restart', 'transfer')
   const steps = fc.array(fc.tuple(action, fc.integer({ min: 1, max: 5 })), {
     maxLength: 20,
@@ -134,5 +134,5 @@ test('after any saves, restarts and transfers, a higher serial gives a secondary
     expect(copy).toEqual(new Set(read().map(short)))
     expect(copy).toContain(`A 1${file.include}`)
   })
-  fc.assert(property, { numRuns: runCount(300, 30) })
+  await fc.assert(property, { numRuns: runCount(300, 30) })
 })

@@ -262,7 +262,7 @@ describe('the zone as a whole', () => {
 })
 
 describe('arbitrary text', () => {
-  test('never crashes the parser', () => {
+  test('never crashes the parser', async () => {
     const piece = fc.oneof(
       fc.constantFrom('(', ')', '"', '\\', ';', '\n', '\n ', ' ', '\t', '@', '$TTL ', '$ORIGIN '),
       fc.constantFrom(
@@ -290,7 +290,7 @@ describe('arbitrary text', () => {
       ),
       anyText({ maxLength: 4 }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
         const reading = read(BASE_ZONE + pieces.join(''))
         for (const error of reading.errors) expect(error.line).toBeGreaterThan(0)

@@ -65,7 +65,7 @@ function* describeRisks(summary: BackupSummary): Iterable<string> {
   if (primaries.size > 0) {
     yield (
       `warning: the recorded primaries of ${primaries.size} database service(s) may be out ` +
-        'of date. Check each service with: cairn primary SERVICE'
+      'of date. Check each service with: cairn primary SERVICE'
     )
   }
   if (drainedHosts.size > 0) {

@@ -17,10 +17,11 @@ const CLASSES = `${JARS}/classes-${crc32(readFileSync(SOURCE))}`
 
 export const SELF_SUBSCRIBER: Packages & { readonly name: string } = {
   name: 'Spring 2021.0 provider',
+  // Spring Boot 2.6 cannot read the class files of Java 25.
   prepare: shell(
     `cd ../../callers
     mvn -B -q -f spring-2021.pom.xml dependency:copy-dependencies -DoutputDirectory='${JARS}'
-    javac -proc:none -d '${CLASSES}' -cp '${JARS}/*' Provider.java`,
+    javac --release 17 -proc:none -d '${CLASSES}' -cp '${JARS}/*' Provider.java`,
   ),
   needs: CLASSES,
 }

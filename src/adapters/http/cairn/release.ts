@@ -124,7 +124,7 @@ function planToJson(
   { ref, before, plan, notes, movedNames, leftUnhealthy }: DefinitionForecast,
   isWritten: boolean,
 ): ServicePlanJson {
-  const { serviceQueries, naming } = deps
+  const { serviceQueries, naming, drains } = deps
   const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })
   const { differences, unlisted } = plan
   const shown = differences.filter(({ action }) => mayRead || isWritten || action !== 'remove')
@@ -132,19 +132,20 @@ function planToJson(
   const service = writer === undefined ? before : naming.find(writer)
   const name = service ? serviceQueries.describe(service).dns : serviceQueries.nameOf(ref)
   const addresses = leftUnhealthy.map(({ ip, port }) => formatAddress(ip, port))
-  let clearInMs: number | undefined
-  if (differences.length === 0) clearInMs = deps.drains.clearInMsOfLastChange(ref)
-  else if (isWritten && before) clearInMs = deps.drains.recordChange(before)
+  const isChanged = differences.length > 0
+  const ownClearInMs = isChanged && isWritten && before ? drains.recordChange(before) : undefined
+  // What this change removes may have left the answers just before, as by a canary's rollback.
+  const mayResume = !isChanged || differences.some(({ action }) => action === 'remove')
   return {
     namespace: ref.namespace,
     service: groupedName(ref),
     dns: `${name}.${deps.dns().zone}`,
-    changed: differences.length > 0,
+    changed: isChanged,
     changes: mayRead ? shown : shown.map(({ from: _from, ...change }) => change),
     notes: shown.length < differences.length ? [...notes, HIDDEN_REMOVALS_NOTE] : notes,
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
-    clearInMs,
+    clearInMs: ownClearInMs ?? (mayResume ? drains.clearInMsOfLastChange(ref) : undefined),
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,
   }
 }

@@ -36,7 +36,9 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
       const wanted = action === 'promote' ? 'new' : 'old'
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
     }
-    context.writeStderr(`stop ${version}, and then remove the split with cairn canary finish\n`)
+    context.writeStderr(`wait for DNS caches and proxies, and then stop ${version}\n`)
+    if (owners.length === 0)
+      context.writeStderr('afterwards, remove the split with cairn canary finish\n')
     await warnOfDelayedRouting(params, context)
   }
   if (owners.length > 0) {

@@ -13,6 +13,7 @@ import {
   type Provider,
   type WebHost,
 } from './site.ts'
+import type { ChoreClient } from './judge.ts'
 
 export const DRAINS = 'services/release'
 export const UNIT_HOSTS = ['web1', 'web2', 'app'] as const
@@ -114,6 +115,23 @@ export function startWeb(site: ChoreSite, host: WebHost, version: string = site.
 }
 
 /**
+ * Forbids requests to an instance from the DNS callers after `delayMs`, and from the Nacos clients
+ * once their own caches have expired too.
+ */
+export function banAfterCaches(
+  { judge }: ChoreSite,
+  instance: string,
+  dnsCallers: readonly ChoreClient[],
+  delayMs = 0,
+): Disposable {
+  const bans = new DisposableStack()
+  bans.use(judge.ban(instance, dnsCallers, delayMs))
+  bans.use(judge.ban(instance, ['spring'], delayMs + SPRING_CACHE_MS))
+  bans.use(judge.ban(instance, ['nacos1'], delayMs + POLL_MS))
+  return bans
+}
+
+/**
  * Runs a command that drains a provider, and waits for the clients' own caches. No request may
  * reach the instance until the result is disposed.
  */
@@ -123,11 +141,7 @@ export async function drainWith(
   command: string,
 ): Promise<Disposable> {
   site.enter('b', command)
-  const instance = site.instances[provider]
-  const bans = new DisposableStack()
-  bans.use(site.judge.ban(instance, ['nginx', 'haproxy', 'plain']))
-  bans.use(site.judge.ban(instance, ['spring'], SPRING_CACHE_MS))
-  bans.use(site.judge.ban(instance, ['nacos1'], POLL_MS))
+  const bans = banAfterCaches(site, site.instances[provider], ['nginx', 'haproxy', 'plain'])
   await sleep(POLL_MS + WATCH_MS)
   return bans
 }

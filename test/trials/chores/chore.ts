@@ -1,4 +1,4 @@
-import type { ChoreClient, Topic } from './judge.ts'
+import type { ChoreClient } from './judge.ts'
 import type { ChoreSite } from './site.ts'
 
 export type Step = () => unknown
@@ -8,8 +8,6 @@ export interface Slip {
   readonly name: string
   /** The only callers that may fail or fall behind until the correction. */
   readonly affects: readonly ChoreClient[]
-  /** If set, those callers' other requests must still succeed. */
-  readonly topic?: Topic
   /** The slip's output or the status must match this pattern. */
   readonly cause: RegExp
   /** Makes the slip. Returns what the mistaken command has printed, and the correction. */

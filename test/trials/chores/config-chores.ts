@@ -1,10 +1,13 @@
 import type { Chore, Step } from './chore.ts'
-import { CALLERS } from './judge.ts'
 import { PROVIDERS, type ChoreSite } from './site.ts'
 
-export function setConfig(site: ChoreSite, greeting: string): string {
+function toSetCommand(site: ChoreSite, greeting: string): string {
   const command = site.manual.quote('configs', 'cairn config set app.yaml - --type yaml')
-  return site.enter('c', `echo 'greeting: ${greeting}' | ${command}`)
+  return `echo 'greeting: ${greeting}' | ${command}`
+}
+
+export function setConfig(site: ChoreSite, greeting: string): string {
+  return site.enter('c', toSetCommand(site, greeting))
 }
 
 /** Runs `change`, after which all callers must have the config with `greeting`. */
@@ -57,10 +60,12 @@ export const CONFIG_CHORES: readonly Chore[] = [
     },
     slip: {
       name: 'a syntax error',
-      affects: CALLERS.config,
-      topic: 'config',
+      affects: [],
       cause: /not valid yaml/,
-      make: async (site) => ({ output: setConfig(site, '[hello'), correct: () => publish(site) }),
+      make: async (site) => ({
+        output: site.expectFailure('c', toSetCommand(site, '[hello')),
+        correct: () => publish(site),
+      }),
     },
   },
   {

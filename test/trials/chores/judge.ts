@@ -62,7 +62,7 @@ interface Ban {
 
 export class Judge {
   readonly #file: number
-  readonly #excuses: { period: Period; topic: Topic | undefined }[] = []
+  readonly #excuses: Period[] = []
   readonly #bans: Ban[] = []
   #unfinishedLine = ''
   /** The samples and findings since the last verdict. */
@@ -79,10 +79,10 @@ export class Judge {
     this.#findings.push(finding)
   }
 
-  /** Lets callers fail and fall behind, in one topic or all, until the result is disposed. */
-  excuse(callers: readonly ChoreClient[], topic?: Topic): Disposable {
+  /** Lets callers fail and fall behind until the result is disposed. */
+  excuse(callers: readonly ChoreClient[]): Disposable {
     const period = new Period(callers)
-    this.#excuses.push({ period, topic })
+    this.#excuses.push(period)
     return period
   }
 
@@ -150,9 +150,7 @@ export class Judge {
   }
 
   #isExcused(sample: Omit<Sample, 'value' | 'isFailed'>): boolean {
-    return this.#excuses.some(({ period, topic = sample.topic }) => {
-      return topic === sample.topic && period.overlaps(sample)
-    })
+    return this.#excuses.some((period) => period.overlaps(sample))
   }
 
   #findFault(sample: Sample): string | undefined {

@@ -53,7 +53,7 @@ async function doChore(
 }
 
 async function makeSlip(site: ChoreSite, slip: Slip): Promise<void> {
-  using _ = site.judge.excuse(slip.affects, slip.topic)
+  using _ = site.judge.excuse(slip.affects)
   const { output, correct } = await slip.make(site)
   await expectCause(site, output, slip.cause)
   await correct()

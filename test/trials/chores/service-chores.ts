@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
+  banAfterCaches,
   drain,
   DRAINS,
   drainWith,
@@ -14,8 +15,9 @@ import { CALLERS } from './judge.ts'
 import { PROVIDERS, type ChoreSite } from './site.ts'
 
 const CANARY = 'dns/routing'
-/** The other callers ignore splits, as the manual says. */
-const SPLIT_CALLERS = ['haproxy', 'plain'] as const
+/** nginx's recipe with a variable ignores splits, as the manual says. */
+const DNS_CALLERS = ['haproxy', 'plain'] as const
+const SPLIT_CALLERS = [...DNS_CALLERS, 'spring', 'nacos1'] as const
 /** The time that the manual allows for the last cached answers. */
 const DNS_CACHE_MS = 3_000
 const WATCH_MS = 8_000
@@ -42,7 +44,7 @@ async function startCanary(site: ChoreSite): Promise<string> {
   applyPolicy(site, `split = { "version=${version}" = 0 }`)
   const ban = site.judge.ban(instance, SPLIT_CALLERS)
   startWeb(site, site.spare, version)
-  await site.judge.expect('orders', instance, ['spring', 'nacos1'])
+  await site.waitFor('b', `cairn service show orders | grep '${PROVIDERS[site.spare]}.* healthy'`)
   await sleep(WATCH_MS)
   ban[Symbol.dispose]()
   applyPolicy(site, `split = { "version=${version}" = 25 }`)
@@ -58,7 +60,7 @@ function finishCanary(site: ChoreSite): void {
 async function promote(site: ChoreSite, version: string): Promise<void> {
   site.enter('c', site.manual.quote(CANARY, 'cairn canary promote', 'orders'))
   for (const stable of [site.web, 'tomcat'] as const) {
-    site.judge.ban(site.instances[stable], SPLIT_CALLERS, DNS_CACHE_MS)
+    banAfterCaches(site, site.instances[stable], DNS_CALLERS, DNS_CACHE_MS)
   }
   await sleep(WATCH_MS)
   await retireWeb(site, site.web)
@@ -70,7 +72,7 @@ async function promote(site: ChoreSite, version: string): Promise<void> {
 
 async function rollBack(site: ChoreSite): Promise<void> {
   site.enter('c', site.manual.quote(CANARY, 'cairn canary rollback', 'orders'))
-  site.judge.ban(site.instances[site.spare], SPLIT_CALLERS, DNS_CACHE_MS)
+  banAfterCaches(site, site.instances[site.spare], DNS_CALLERS, DNS_CACHE_MS)
   await sleep(WATCH_MS)
 }
 

@@ -37,6 +37,14 @@ async function bootAll(): Promise<void> {
   machines.operate('ip neigh flush all')
 }
 
+/** Deletes the plain backups of the first start. A server without a backup soon makes one. */
+function renewBackups(): void {
+  for (const name of NAMES) {
+    on(name, 'systemctl stop cairn; rm -rf /var/lib/cairn/backups; systemctl start cairn')
+    on(name, 'cairn cluster status --wait')
+  }
+}
+
 function expectServing(key: string): void {
   for (const address of ['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.53']) {
     const dig = `dig +short @${address} db.nacos ns.example.test`
@@ -75,8 +83,7 @@ const setUp = on(
 const [key = ''] = /\bcairn_\S+/.exec(setUp) ?? []
 follow('Form a cluster')
 for (const name of NAMES) on(name, 'cairn cluster float 10.0.0.53')
-// A server without a backup makes one soon after its start.
-on('c', 'systemctl stop cairn; rm -rf /var/lib/cairn/backups; systemctl start cairn')
+renewBackups()
 expectServing(key)
 const backup = on('c', 'base64 -w 0 /var/lib/cairn/backups/*.backup')
 
@@ -86,6 +93,7 @@ on('a', `echo ${backup} | base64 -d >cairn.backup; ${saveIdentity}`)
 follow('All hosts are lost', (script) =>
   script.replace('restore cairn.backup', '$& --identity backup.key'),
 )
+renewBackups()
 expectServing(key)
 
 const ca = on('a', 'cairn cluster replace-ca >/dev/null; base64 -w 0 new-ca.pem')

@@ -5,7 +5,7 @@ import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './ap
 import type { ApplicationCheck } from './list.ts'
 import { inDns, ms } from './times.ts'
 
-export const DUBBO_JARS: string = `${CACHE}dubbo-3.3`
+export const DUBBO_JARS: string = `${CACHE}dubbo-3.3.7`
 /** The line that a consumer prints after a successful call. */
 export const HELLO: string = 'hello Dubbo'
 const ROLE = 'client@public'
@@ -14,7 +14,7 @@ const RESOURCES = ['mapping:config/*', 'dubbo:config/*:provider:*', 'dubbo:confi
 
 /** A provider and a consumer, whose registry is `nacos://` and the address of the server. */
 export const DUBBO: ApplicationCheck = {
-  name: 'Dubbo 3.3.6',
+  name: 'Dubbo 3.3.7',
   prepare: shell(
     `cd ../applications
     mvn -B -q -f dubbo.pom.xml dependency:copy-dependencies -DoutputDirectory='${DUBBO_JARS}'

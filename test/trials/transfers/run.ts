@@ -115,7 +115,7 @@ const EVENTS: Record<string, () => Promise<unknown>> = {
         assert.match(String(await transfer(address, 'lan.')), /foreign/)
     }),
   'a backup': () => a.do('backup saved'),
-  'a child zone': () => a.do('zone add lab.lan'),
+  'a child zone': () => a.do('zone add lab.lan --accept lab.lan'),
   'a restart': async () => {
     members = [A]
     await second.stop()
@@ -131,7 +131,7 @@ const EVENTS: Record<string, () => Promise<unknown>> = {
   },
   'a zone that is created again': async () => {
     const serial = await readSerial()
-    await a.do('zone delete lan --delete-records --yes')
+    await a.do('zone delete lan --delete-records --yes --accept-all')
     await importZone('lan.', serial - 20, 'again')
   },
   'a zone file': async () => {

@@ -29,19 +29,17 @@ test.concurrent('apply waits for proxies if it takes an instance from them', asy
   expect(await apply(server, '3')).toMatchObject({ code: 0, stderr: '' })
 })
 
-test.concurrent('apply waits for proxies if it removes a canary right after its rollback', async () => {
+test.concurrent('apply counts the caches of a canary that was just rolled back', async () => {
   await using server = await TestServer.start()
-  using dns = new DnsClient(server.dns)
   const canary = '{ address = "10.0.0.2:80", metadata = { v = "2" } }'
   const keys = ['check = { type = "none" }', `instances = ["10.0.0.1:80", ${canary}]`]
-  const table = ['[service.web]', 'ttl = "0s"', ...keys, 'split = { "v=2" = 50 }']
+  const table = ['[service.web]', 'ttl = "300s"', ...keys, 'split = { "v=2" = 50 }']
   writeFileSync(join(server.folder, 'web.toml'), table.join('\n'))
   expect(await run(server, 'apply web.toml --owner git --wait')).toMatchObject({ code: 0 })
-  await dns.query('_http._tcp.web.nacos', 'SRV')
-  const rollbackAt = performance.now()
   expect((await run(server, 'canary rollback web')).stderr).not.toContain('canary finish')
-  expect(await apply(server, '1')).toMatchObject({ code: 0 })
-  expect(performance.now() - rollbackAt).toBeGreaterThan(5_000)
+  const { code, stderr } = await apply(server, '1', { ttl: 300, flags: ' --timeout 2' })
+  expect(stderr).toMatch(/keep the old instances running for (30|2\d)\d s more/)
+  expect(code).toBe(1)
 })
 
 test.concurrent('apply fails if its timeout is too short for the old TTL', async () => {

@@ -34,7 +34,7 @@ export function canaryEndpoint(deps: HttpDeps): AnyEndpoint {
         },
         write: (own) => metadataEdits.endCanary(own, decision, (split) => check({ split })),
       })
-      // The `apply --wait` that next removes the losing version must wait for the rest of this time.
+      // An `apply --wait` that then removes the losing version waits for the rest of this time.
       if (service !== undefined) deps.drains.recordChange(service)
       const { before, after, owners } = result.outcome
       const outcome = { changed: before !== after, split: after, previous: before, owners }

@@ -1,6 +1,8 @@
 // Runs Prometheus and Alertmanager on the operator host, with the shipped rules and routes.
+import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { eventually } from '../../support/eventually.ts'
 import { ALERTMANAGER_EXAMPLE, OVERLOAD } from '../monitoring/watchers.ts'
 import type { ChoreSite } from './site.ts'
 
@@ -17,6 +19,13 @@ export async function startMonitoring(site: ChoreSite): Promise<void> {
     '--log.level=error',
   ])
   await restartPrometheus(site)
+  // A program that has failed to start would cause no notification either.
+  await eventually(() => {
+    const get = (url: string): string => site.machines.operate(`curl -sf --noproxy '*' '${url}'`)
+    assert.match(get('http://127.0.0.1:9090/api/v1/query?query=sum(up)'), /,"3"\]/)
+    assert.match(get('http://127.0.0.1:9090/api/v1/rules'), /CairnDnsServfail/)
+    get('http://127.0.0.1:9093/-/ready')
+  }, 120_000)
 }
 
 /** Prometheus uses TLS whenever some of the site's clients do. */

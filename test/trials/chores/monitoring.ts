@@ -19,9 +19,9 @@ export async function startMonitoring(site: ChoreSite): Promise<void> {
     '--log.level=error',
   ])
   await restartPrometheus(site)
+  const get = (url: string): string => site.machines.operate(`curl -sf --noproxy '*' '${url}'`)
   // A program that has failed to start would cause no notification either.
   await eventually(() => {
-    const get = (url: string): string => site.machines.operate(`curl -sf --noproxy '*' '${url}'`)
     assert.match(get('http://127.0.0.1:9090/api/v1/query?query=sum(up)'), /,"3"\]/)
     assert.match(get('http://127.0.0.1:9090/api/v1/rules'), /CairnDnsServfail/)
     get('http://127.0.0.1:9093/-/ready')

@@ -24,8 +24,8 @@ export class SteadyClient {
     const file = `/srv/answers-${port}`
     machines.do(
       name,
-      `cat >/srv/client.py <<'END'\n${CLIENT}END
-      systemd-run -q -p StandardOutput=file:${file} python3 -u /srv/client.py ${port}`,
+      `cat >/srv/client-${port}.py <<'END'\n${CLIENT}END
+      systemd-run -q -p StandardOutput=file:${file} python3 -u /srv/client-${port}.py ${port}`,
     )
     this.#read = () => machines.do(name, `cat ${file}`)
   }

@@ -62,7 +62,7 @@ export function readSettingsFiles(
 
 /**
  * Returns the conf.d directory beside a settings file. Returns undefined unless the file is named
- * cairn.toml, so that `--config /etc/cairn/trial.toml` does not inherit the service's drop-ins.
+ * cairn.toml, so that `--config /etc/cairn/test.toml` does not inherit the service's drop-ins.
  */
 export function dropInDirectory(file: string): string | undefined {
   return basename(file) === basename(DEFAULT_FILE) ? join(dirname(file), 'conf.d') : undefined

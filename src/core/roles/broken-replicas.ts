@@ -1,7 +1,7 @@
 // Which replicas lastingly do not follow a working primary. DNS does not depend on the result.
 
 import { isObstacle, judgeFollowing, type Obstacle } from './following.ts'
-import type { Candidate } from './checked-role.ts'
+import type { RoleCandidate } from './checked-role.ts'
 
 /** The time that a replica has to reconnect, or to be pointed to a new primary. */
 const GRACE_MS = 30_000
@@ -31,7 +31,11 @@ export class BrokenReplicas {
   #histories = new Map<string, ReplicaHistory>()
 
   /** Judges the latest results. `primary` is undefined while the service has none. */
-  review(primary: Candidate | undefined, candidates: readonly Candidate[], now: number): void {
+  review(
+    primary: RoleCandidate | undefined,
+    candidates: readonly RoleCandidate[],
+    now: number,
+  ): void {
     const before = primary?.address === this.#primary ? this.#histories : undefined
     this.#primary = primary?.address
     this.#histories = new Map()

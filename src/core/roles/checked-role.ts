@@ -60,8 +60,8 @@ interface Lockout {
   readonly after: (typeof BEFORE_LOCKOUT)[number]
 }
 
-/** An instance that has a health check. */
-export interface Candidate {
+/** An instance that has a health check, and so may get the role of primary or replica. */
+export interface RoleCandidate {
   readonly key: InstanceKey
   readonly address: string
   /** True for MySQL and MariaDB, where a replica adds its source's data to the data that it has. */
@@ -74,7 +74,7 @@ export interface Candidate {
   readonly seen: CheckedRole | undefined
 }
 
-export interface Claimant extends Candidate {
+export interface Claimant extends RoleCandidate {
   readonly seen: CheckedRole
 }
 
@@ -177,7 +177,7 @@ export function limitExpiry(seen: CheckedRole, pace: CheckPace): CheckedRole {
 }
 
 /** Returns the instances that claim to be primary, in the order in which their claims began. */
-export function claimantsAmong(candidates: readonly Candidate[]): readonly Claimant[] {
+export function claimantsAmong(candidates: readonly RoleCandidate[]): readonly Claimant[] {
   return candidates
     .filter((candidate): candidate is Claimant => candidate.seen?.role === 'primary')
     .toSorted((a, b) => a.seen.since - b.seen.since)
@@ -196,7 +196,7 @@ export function claimsOverlap(claimants: readonly Claimant[]): boolean {
 }
 
 /** Returns true if a later check of the same address, in another cluster, found a replica. */
-export function isDemoted(claimant: Claimant, candidates: readonly Candidate[]): boolean {
+export function isDemoted(claimant: Claimant, candidates: readonly RoleCandidate[]): boolean {
   return candidates.some(({ address, seen }) => {
     const isLater = seen !== undefined && seen.startedAt >= claimant.seen.startedAt
     return isLater && address === claimant.address && seen.role === 'replica'

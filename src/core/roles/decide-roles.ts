@@ -10,7 +10,7 @@ import {
   claimsOverlap,
   isDemoted,
   EXPIRY_INTERVALS,
-  type Candidate,
+  type RoleCandidate,
   type Claimant,
 } from './checked-role.ts'
 import {
@@ -144,7 +144,10 @@ function withRivalLocks(decision: RoleDecision, stored: PrimaryRecord): RoleDeci
  * before the lockout confirmed that, and the time limit has not passed. A member that has no
  * earlier result relies on the record.
  */
-export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRuleInput): boolean {
+export function isKeptByLoginRule(
+  { address, seen }: RoleCandidate,
+  input: LoginRuleInput,
+): boolean {
   const { record, now, wall, keepMs } = input
   if (address !== record.primary || seen?.lockout === undefined) return false
   const { since, after } = seen.lockout
@@ -157,7 +160,7 @@ export function isKeptByLoginRule({ address, seen }: Candidate, input: LoginRule
  * Treats a lockout of the recorded primary as a claim. If the login rule does not keep the primary,
  * the claim still blocks others: a copy that has the old password must not win by default.
  */
-function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
+function withLockoutAsClaim(candidate: RoleCandidate, input: RoleInput): RoleCandidate {
   const { address, seen } = candidate
   if (address !== input.record.primary) return candidate
   if (seen?.lockout === undefined || seen.lockout.after === 'replica') return candidate
@@ -169,7 +172,7 @@ function withLockoutAsClaim(candidate: Candidate, input: RoleInput): Candidate {
  * Removes the role of a rival that is read-only because it restarted during the contest. A MySQL
  * primary usually starts that way, and must not hand the name to its rival by doing so.
  */
-function withoutRoleFromRestart(candidate: Candidate, input: RoleInput): Candidate {
+function withoutRoleFromRestart(candidate: RoleCandidate, input: RoleInput): RoleCandidate {
   const { address, seen } = candidate
   const contest = unstoredContest(input) ?? input.record.contest
   if (seen?.detachedBootAt === undefined || contest === undefined) return candidate
@@ -228,7 +231,7 @@ function decideContest(input: RoleInput, claimants: readonly Claimant[]): RoleDe
 }
 
 /** A decision uses only results that are newer than the record, and than its `causes`. */
-function resultsAfter(causes: readonly Candidate[], input: RoleInput): RequiredResults {
+function resultsAfter(causes: readonly RoleCandidate[], input: RoleInput): RequiredResults {
   const { candidates, recordSince } = input
   const since = Math.max(recordSince, ...causes.map(({ seen }) => seen?.since ?? recordSince))
   return { outdated: keysCheckedBefore(candidates, since), since }
@@ -335,7 +338,7 @@ function hasRetired(address: string, { candidates, record }: RoleInput): boolean
 function decideSuccession(
   input: RoleInput,
   claimants: readonly Claimant[],
-  eligible: readonly Candidate[],
+  eligible: readonly RoleCandidate[],
 ): RoleDecision {
   const { recordSince, now } = input
   const [first] = claimants
@@ -438,7 +441,10 @@ function keysOfAbsentRival(address: string): readonly InstanceKey[] {
   }
 }
 
-function keysCheckedBefore(candidates: readonly Candidate[], time: number): readonly InstanceKey[] {
+function keysCheckedBefore(
+  candidates: readonly RoleCandidate[],
+  time: number,
+): readonly InstanceKey[] {
   return candidates.filter(({ seen }) => !seen || seen.startedAt < time).map(({ key }) => key)
 }
 

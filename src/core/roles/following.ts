@@ -3,7 +3,7 @@
 
 import type { LogPosition } from '../health/check.ts'
 import { intersect, isBeyond } from './log-position.ts'
-import type { Candidate, CheckedRole } from './checked-role.ts'
+import type { RoleCandidate, CheckedRole } from './checked-role.ts'
 import { findOrigin } from './replication.ts'
 
 /** Why a server does not count as a replica of the primary, each with the end of a sentence. */
@@ -27,9 +27,9 @@ export function isObstacle(following: Following): following is Obstacle {
 
 /** Judges whether a replica applies the changes of the server at the address `primary`. */
 export function judgeFollowing(
-  replica: Candidate,
+  replica: RoleCandidate,
   primary: string,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): Following {
   const { seen } = replica
   if (seen === undefined) return 'unproven'

@@ -17,7 +17,7 @@
 // switchover. `BrokenReplicas` and `max_lag` watch such a server like any other replica.
 
 import { isObstacle, judgeFollowing, type Following, type Obstacle } from './following.ts'
-import type { Candidate } from './checked-role.ts'
+import type { RoleCandidate } from './checked-role.ts'
 import { isBeyond } from './log-position.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 import { findOrigin } from './replication.ts'
@@ -26,7 +26,7 @@ import { findOrigin } from './replication.ts'
 const ABSENT_MARKS_MAX = 32
 
 export interface MarkInput {
-  readonly candidates: readonly Candidate[]
+  readonly candidates: readonly RoleCandidate[]
   /** When this member applied the record. Earlier results must not change the record. */
   readonly recordSince: number
 }
@@ -40,9 +40,9 @@ export function isReplica(address: string, { candidates, recordSince }: MarkInpu
 
 /** Returns why a marked, read-only server gets no role, or undefined for any other server. */
 export function findObstacle(
-  server: Candidate,
+  server: RoleCandidate,
   record: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): Obstacle | undefined {
   const following = judgeMarked(server, record, candidates)
   if (following === 'first_sign') return 'unproven'
@@ -55,9 +55,9 @@ export function findObstacle(
  * running applier is therefore only a `first_sign`, until the next check finds it running too.
  */
 export function judgeMarked(
-  server: Candidate,
+  server: RoleCandidate,
   { primary, superseded }: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): Following | 'first_sign' | undefined {
   const { address, seen } = server
   if (seen?.role !== 'replica' || !superseded.includes(address)) return undefined
@@ -93,7 +93,7 @@ export function withUpdatedMarks(record: PrimaryRecord, input: MarkInput): Prima
 }
 
 /** Returns true if each server was checked after the other had taken its present role. */
-function haveRolesTogether({ seen: a }: Candidate, { seen: b }: Candidate): boolean {
+function haveRolesTogether({ seen: a }: RoleCandidate, { seen: b }: RoleCandidate): boolean {
   return a !== undefined && b !== undefined && a.startedAt >= b.since && b.startedAt >= a.since
 }
 
@@ -106,9 +106,9 @@ function haveRolesTogether({ seen: a }: Candidate, { seen: b }: Candidate): bool
  * mark until it applies a change, although it may serve reads for as long as it is level.
  */
 function hasRejoined(
-  server: Candidate,
+  server: RoleCandidate,
   record: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): boolean {
   const following = judgeMarked(server, record, candidates)
   if (following !== 'level') return following === 'follows'
@@ -117,10 +117,10 @@ function hasRejoined(
 
 /** Returns true if a replica takes its data from a marked claimant, instead of from the primary. */
 function isMisled(
-  replica: Candidate,
-  claimant: Candidate,
+  replica: RoleCandidate,
+  claimant: RoleCandidate,
   { primary }: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): boolean {
   const origin = findOrigin(replica, candidates)
   return origin?.address === claimant.address && claimant.address !== primary
@@ -136,9 +136,9 @@ function isMisled(
  * transactions decide, and a server that does not show its transactions proves nothing.
  */
 function hasPrimaryJoined(
-  primary: Candidate,
-  claimant: Candidate,
-  candidates: readonly Candidate[],
+  primary: RoleCandidate,
+  claimant: RoleCandidate,
+  candidates: readonly RoleCandidate[],
 ): boolean {
   if (isObstacle(judgeFollowing(primary, claimant.address, candidates))) return false
   if (primary.mergesData !== true) {
@@ -160,7 +160,7 @@ export interface MissingWrites {
 /** Lists the marked claimants whose checks prove that they lack writes of the recorded primary. */
 export function findMissingWrites(
   { primary, superseded }: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): readonly MissingWrites[] {
   const ofPrimary = candidates.find(({ address }) => address === primary)?.seen
   const writes = ofPrimary?.lastWrites
@@ -175,7 +175,7 @@ export function findMissingWrites(
 
 function limitAbsent(
   addresses: readonly string[],
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): readonly string[] {
   const registered = new Set(candidates.map(({ address }) => address))
   const absent = addresses.filter((each) => !registered.has(each))

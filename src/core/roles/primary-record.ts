@@ -141,7 +141,7 @@ export function readPrimaryRecord(value: string): PrimaryRecord {
  * of replication. Such a server is not known to follow yet, so it counts as marked, unless it has
  * become the primary or a rival since.
  */
-export function withTrialsAsMarks(
+export function withUnprovenAsSuperseded(
   stored: PrimaryRecord & { readonly onTrial?: unknown },
 ): PrimaryRecord {
   const { onTrial, ...record } = stored

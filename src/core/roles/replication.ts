@@ -1,6 +1,6 @@
 // What the replicas' sources and the servers' lineages show about a service's databases.
 
-import type { Candidate, CheckedRole } from './checked-role.ts'
+import type { RoleCandidate, CheckedRole } from './checked-role.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 
 /** Longer chains of replicas are taken for cycles. */
@@ -11,10 +11,10 @@ const CHAIN_MAX = 8
  * replicates nothing. Returns undefined if Cairn cannot tell which instance a source is.
  */
 export function findOrigin(
-  replica: Candidate,
-  candidates: readonly Candidate[],
-): Candidate | undefined {
-  let current: Candidate | undefined = replica
+  replica: RoleCandidate,
+  candidates: readonly RoleCandidate[],
+): RoleCandidate | undefined {
+  let current: RoleCandidate | undefined = replica
   for (let length = 0; length < CHAIN_MAX; length++) {
     if (current?.seen?.role !== 'replica' || current.seen.isReplicating === false) return current
     if (current.seen.isApplying === false) return current
@@ -34,9 +34,9 @@ export function findOrigin(
  * 4. Exactly one PostgreSQL primary can be sending the replica's log.
  */
 export function findSource(
-  replica: Candidate,
-  candidates: readonly Candidate[],
-): Candidate | undefined {
+  replica: RoleCandidate,
+  candidates: readonly RoleCandidate[],
+): RoleCandidate | undefined {
   const { seen } = replica
   if (seen === undefined) return undefined
   const { source, sourceId } = seen
@@ -52,8 +52,8 @@ export function findSource(
 
 function findByAddress(
   source: string | undefined,
-  candidates: readonly Candidate[],
-): Candidate | undefined {
+  candidates: readonly RoleCandidate[],
+): RoleCandidate | undefined {
   if (source === undefined) return undefined
   return candidates.find(({ address, seen }) =>
     [address, seen?.evidence?.systemId].includes(source),
@@ -62,16 +62,16 @@ function findByAddress(
 
 function findByAlias(
   alias: string | undefined,
-  others: readonly Candidate[],
-): Candidate | undefined {
+  others: readonly RoleCandidate[],
+): RoleCandidate | undefined {
   if (alias === undefined) return undefined
   return onlyServerOf(others.filter(({ seen }) => seen?.aliases?.includes(alias) === true))
 }
 
 function findByListedReplica(
-  { address, seen: own }: Candidate,
-  others: readonly Candidate[],
-): Candidate | undefined {
+  { address, seen: own }: RoleCandidate,
+  others: readonly RoleCandidate[],
+): RoleCandidate | undefined {
   if (own?.isReplicating !== true) return undefined
   const names = [address, ...(own.aliases ?? [])]
   return onlyServerOf(
@@ -86,12 +86,12 @@ function findByListedReplica(
  */
 function findPostgresSender(
   { source, isReplicating, lineage, evidence }: CheckedRole,
-  others: readonly Candidate[],
-): Candidate | undefined {
+  others: readonly RoleCandidate[],
+): RoleCandidate | undefined {
   if (isReplicating !== true || lineage === undefined) return undefined
-  const isSending = ({ seen }: Candidate): boolean =>
+  const isSending = ({ seen }: RoleCandidate): boolean =>
     seen?.hasReplicas === true && seen.lineage === lineage
-  const isOnTimeline = ({ seen }: Candidate): boolean =>
+  const isOnTimeline = ({ seen }: RoleCandidate): boolean =>
     seen?.evidence?.timeline === evidence?.timeline
   if (source !== undefined) return onlyServerOf(others.filter(isSending).filter(isOnTimeline))
   const only = onlyServerOf(others.filter(({ seen }) => seen?.role !== 'replica'))
@@ -99,7 +99,7 @@ function findPostgresSender(
 }
 
 /** Returns the first of the instances if they all have one address, as in several clusters. */
-function onlyServerOf([first, ...rest]: readonly Candidate[]): Candidate | undefined {
+function onlyServerOf([first, ...rest]: readonly RoleCandidate[]): RoleCandidate | undefined {
   return rest.every(({ address }) => address === first?.address) ? first : undefined
 }
 

@@ -2,7 +2,7 @@
 // It warns the operator while all is well, because the gap would otherwise show only in a
 // switchback, when the primary's name stays empty.
 
-import type { Candidate } from './checked-role.ts'
+import type { RoleCandidate } from './checked-role.ts'
 import { judgeMarked } from './marks.ts'
 import type { PrimaryRecord } from './primary-record.ts'
 import { findSource } from './replication.ts'
@@ -18,9 +18,9 @@ export class UnknownSources {
 
   /** Judges the latest results. `primary` is undefined while the service has none. */
   review(
-    primary: Candidate | undefined,
+    primary: RoleCandidate | undefined,
     record: PrimaryRecord,
-    candidates: readonly Candidate[],
+    candidates: readonly RoleCandidate[],
     now: number,
   ): void {
     const unknown = candidates.filter((each) => {
@@ -41,9 +41,9 @@ export class UnknownSources {
 
 /** Returns true if a switchback could depend on a replica's source, and Cairn cannot tell it. */
 function isUnknown(
-  replica: Candidate,
+  replica: RoleCandidate,
   record: PrimaryRecord,
-  candidates: readonly Candidate[],
+  candidates: readonly RoleCandidate[],
 ): boolean {
   const { seen, mergesData } = replica
   if (seen?.role !== 'replica') return false

@@ -22,7 +22,7 @@ import {
   addressOf,
   primaryRecordKey,
   readPrimaryRecord,
-  withTrialsAsMarks,
+  withUnprovenAsSuperseded,
   serviceKeyOf,
   NO_RECORD,
   PRIMARY_PREFIX,
@@ -240,7 +240,7 @@ export class PrimaryRecords implements EntryConsumer<RecordChange> {
     const ref = readServiceKey(serviceKeyOf(key))
     if (value === undefined) return { key, ref, applied: undefined, isLive }
     const hash = Number.parseInt(md5(key + value).slice(0, 8), 16)
-    const record = withTrialsAsMarks(readPrimaryRecord(value))
+    const record = withUnprovenAsSuperseded(readPrimaryRecord(value))
     const applied = { record, since: this.#deps.clock.now(), hash }
     return { key, ref, applied, isLive }
   }

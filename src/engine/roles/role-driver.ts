@@ -39,7 +39,7 @@ import {
 import {
   updateCheckedRole,
   EXPIRY_INTERVALS,
-  type Candidate,
+  type RoleCandidate,
   type CheckPace,
 } from '../../core/roles/checked-role.ts'
 import {
@@ -107,7 +107,7 @@ interface Tenure {
 
 /** The checked instances of a service and the shortest of their intervals. */
 interface CheckedInstances {
-  readonly candidates: readonly Candidate[]
+  readonly candidates: readonly RoleCandidate[]
   readonly intervalMs: number
 }
 
@@ -518,7 +518,7 @@ export class RoleDriver implements Disposable {
   }
 
   /** Brings forward the second check that a superseded server needs to lose its mark. */
-  #confirmFirstSigns(state: RoleService, candidates: readonly Candidate[], now: number): void {
+  #confirmFirstSigns(state: RoleService, candidates: readonly RoleCandidate[], now: number): void {
     const { ref, tenure } = state
     const record = this.records.find(ref)?.record ?? NO_RECORD
     for (const server of candidates) {
@@ -534,7 +534,7 @@ export class RoleDriver implements Disposable {
   }
 
   /** Returns true if each instance has a result, and no reachable peer's result is overdue. */
-  #hasAllResults({ results, startedAt }: Tenure, candidates: readonly Candidate[]): boolean {
+  #hasAllResults({ results, startedAt }: Tenure, candidates: readonly RoleCandidate[]): boolean {
     if (candidates.some(({ seen }) => seen === undefined)) return false
     const now = this.#deps.clock.now()
     if (now >= Math.max(startedAt, this.#startedAt) + REACH_MS) return true
@@ -577,7 +577,7 @@ export class RoleDriver implements Disposable {
 
   #candidatesOf({ ref, instances }: RegistryService, { results }: Tenure): CheckedInstances {
     const now = this.#deps.clock.now() + MARGIN_MS
-    const candidates: Candidate[] = []
+    const candidates: RoleCandidate[] = []
     let shortestMs: number | undefined
     for (const instance of instances.list) {
       const { key } = instance

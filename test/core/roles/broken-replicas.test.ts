@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
 import { BrokenReplicas } from '../../../src/core/roles/broken-replicas.ts'
-import { updateCheckedRole, type Candidate } from '../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole, type RoleCandidate } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
 type Script = (second: number) => Partial<ProbeResult>
@@ -14,7 +14,7 @@ const DETACHED = { isReplicating: false }
 function watch(script: Script, primaryAt: (second: number) => string = () => 'p'): string {
   const replicas = new BrokenReplicas()
   const reported = new Set<string>()
-  let servers: readonly Candidate[] = []
+  let servers: readonly RoleCandidate[] = []
   for (let second = 0; second < 120; second++) {
     const now = second * 1_000
     const times = { startedAt: now, now, intervalMs: 1_000, timeoutMs: 1_000 }

@@ -8,7 +8,7 @@ import {
 } from '../../../src/core/roles/decide-roles.ts'
 import {
   updateCheckedRole,
-  type Candidate,
+  type RoleCandidate,
   type CheckedRole,
 } from '../../../src/core/roles/checked-role.ts'
 import {
@@ -25,7 +25,7 @@ const RECORD: PrimaryRecord = { primary: 'db1', term: 4, superseded: [] }
 /**
  * Returns instance `n` with a result from a check at `startedAt`, in a run that began at `since`.
  */
-function seen(n: number, role: CheckedRole['role'], startedAt: number, since = 0): Candidate {
+function seen(n: number, role: CheckedRole['role'], startedAt: number, since = 0): RoleCandidate {
   const checked = { role, hasFailed: !role, startedAt, since, expiresAt: startedAt + 3_000 }
   return { key: instance(n).key, address: `db${n}`, seen: checked }
 }
@@ -41,7 +41,7 @@ const INPUT: RoleInput = {
   knownContest: undefined,
 }
 
-function decide(record: PrimaryRecord, ...candidates: Candidate[]): RoleDecision {
+function decide(record: PrimaryRecord, ...candidates: RoleCandidate[]): RoleDecision {
   return decideRoles({ ...INPUT, candidates, record })
 }
 
@@ -158,7 +158,7 @@ test('addresses that 0.4.0 recorded in other spellings still name their instance
 
 const CONTEST = { term: 4, since: 1, rivals: [{ address: 'db1' }, { address: 'db2' }] }
 
-function withFields(candidate: Candidate, fields: Partial<CheckedRole>): Candidate {
+function withFields(candidate: RoleCandidate, fields: Partial<CheckedRole>): RoleCandidate {
   return { ...candidate, seen: candidate.seen && { ...candidate.seen, ...fields } }
 }
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
-import type { Candidate, CheckedRole } from '../../../src/core/roles/checked-role.ts'
+import type { RoleCandidate, CheckedRole } from '../../../src/core/roles/checked-role.ts'
 import { findOrigin } from '../../../src/core/roles/replication.ts'
 import { instance } from '../registry/build.ts'
 
-function server(n: number, facts: Partial<CheckedRole> & Pick<CheckedRole, 'role'>): Candidate {
+function server(n: number, facts: Partial<CheckedRole> & Pick<CheckedRole, 'role'>): RoleCandidate {
   const seen = { hasFailed: false, startedAt: 0, since: 0, expiresAt: 1, lineage: '7', ...facts }
   return { key: instance(n).key, address: `10.0.0.${n}:5432`, seen }
 }

@@ -4,12 +4,12 @@ import { judgeFollowing } from '../../../src/core/roles/following.ts'
 import {
   limitExpiry,
   updateCheckedRole,
-  type Candidate,
+  type RoleCandidate,
   type CheckedRole,
 } from '../../../src/core/roles/checked-role.ts'
 import { instance } from '../registry/build.ts'
 
-function server(address: string, fields: Partial<CheckedRole>): Candidate {
+function server(address: string, fields: Partial<CheckedRole>): RoleCandidate {
   const seen = { role: 'replica', hasFailed: false, startedAt: 1, since: 1, expiresAt: 9 } as const
   return { key: instance(1).key, address, seen: { ...seen, ...fields } }
 }
@@ -26,7 +26,7 @@ const inBlocks = (last: number) =>
     ],
   }) as const
 
-const primaryAt = (count: number): Candidate =>
+const primaryAt = (count: number): RoleCandidate =>
   server('b', { role: 'primary', ...moved(count, count) })
 
 test.each<[string, string, Partial<CheckedRole>]>([

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { PASSED, type ProbeResult } from '../../../src/core/health/check.ts'
-import { updateCheckedRole, type Candidate } from '../../../src/core/roles/checked-role.ts'
+import { updateCheckedRole, type RoleCandidate } from '../../../src/core/roles/checked-role.ts'
 import { findMissingWrites, findObstacle, withUpdatedMarks } from '../../../src/core/roles/marks.ts'
 import {
   readPrimaryRecord,
-  withTrialsAsMarks,
+  withUnprovenAsSuperseded,
   type PrimaryRecord,
 } from '../../../src/core/roles/primary-record.ts'
 import { UnknownSources } from '../../../src/core/roles/unknown-sources.ts'
@@ -22,7 +22,7 @@ const STOPPED = { ...APPLYING, isApplying: false } as const
 /** Checks `a` and `b` once for each pair of reports, and updates the marks after each round. */
 function play(mergesData: boolean, ...rounds: readonly (readonly [a: Report, b: Report])[]) {
   let record = RECORD
-  let candidates: readonly Candidate[] = []
+  let candidates: readonly RoleCandidate[] = []
   for (const [now, reports] of rounds.entries()) {
     const before = candidates
     candidates = reports.map((report, i) => {
@@ -32,7 +32,7 @@ function play(mergesData: boolean, ...rounds: readonly (readonly [a: Report, b: 
     })
     record = withUpdatedMarks(record, { candidates, recordSince: 0 })
   }
-  const obstacle = findObstacle(candidates[0] as Candidate, record, candidates)
+  const obstacle = findObstacle(candidates[0] as RoleCandidate, record, candidates)
   return { record, candidates, isMarked: record.superseded.includes('a'), obstacle }
 }
 
@@ -120,7 +120,7 @@ test.each<[string, Times, Times, readonly string[]]>([
 
 test('a server that 0.10.0 had on trial is marked, unless it has become the primary', () => {
   const stored = JSON.stringify({ ...RECORD, onTrial: ['a', 'b', 'c'] })
-  const record = withTrialsAsMarks(readPrimaryRecord(stored))
+  const record = withUnprovenAsSuperseded(readPrimaryRecord(stored))
   expect(record.superseded).toEqual(['a', 'c'])
   expect(record).not.toHaveProperty('onTrial')
 })

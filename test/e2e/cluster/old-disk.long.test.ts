@@ -83,7 +83,7 @@ test.skipIf(!hasEtcd)(
     const unusedToken = await a.invite('b')
     const disk = newTempDir()
     cpSync(a.pathOf('data'), disk, { recursive: true, filter: (path) => !path.endsWith('/etcd') })
-    // A new key needs a probe above, and a row in docs/operations/cluster-certificates.md.
+    // A new key needs a probe above, and a row in docs/reference/cluster.md.
     const keyFiles = readdirSync(disk, { recursive: true, encoding: 'utf8' }).filter((name) =>
       /key|secret|token/.test(name),
     )

@@ -38,7 +38,7 @@ function listServers(site: ChoreSite, client: Client): string {
 }
 
 function startJava(site: ChoreSite, client: Client, args: readonly string[]): void {
-  const options = site.manual.readBlock('nacos/compatibility', '-DserverAddr', {
+  const options = site.manual.readBlock('reference/nacos-clients', '-DserverAddr', {
     '/usr/local/share/ca-certificates/cairn.crt': `${site.logs}/ca.crt`,
   })
   const tls = [

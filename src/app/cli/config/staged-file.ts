@@ -45,12 +45,25 @@ export interface StagedFile extends Disposable {
   commit(): 'renamed' | 'overwritten'
 }
 
+interface StageOptions {
+  /** Files of one directory that are staged at the same time need different slots. */
+  readonly slot?: number
+  /**
+   * Decides the permissions of a file that does not exist yet, in place of the umask. Creates the
+   * empty file `path`, which will be renamed to `realPath`, and returns its descriptor.
+   */
+  readonly create?: (path: string, realPath: string) => number
+}
+
 /**
  * Prepares to replace a file's content, keeping its mode and owner. A symbolic link is followed.
- * Returns undefined if the file already has this content. Files of one directory that are staged
- * at the same time need different values of `slot`.
+ * Returns undefined if the file already has this content.
  */
-export function stageFile(file: string, content: string, slot = 0): StagedFile | undefined {
+export function stageFile(
+  file: string,
+  content: string,
+  { slot = 0, create = (path) => openSync(path, 'wx') }: StageOptions = {},
+): StagedFile | undefined {
   const bytes = Buffer.from(content)
   return withFileErrors(file, () => {
     const existing = statSync(file, { throwIfNoEntry: false })
@@ -75,12 +88,16 @@ export function stageFile(file: string, content: string, slot = 0): StagedFile |
     // other users, such as a web server for the target's directory, from following those links.
     const directory = realpathSync.native(dirname(target))
     const inner = join(randomUUID(), directory, basename(file))
-    const isSibling = succeeds(() => writeInNewDirectory(hidden, inner, bytes, existing))
+    const writeStaged = (path: string): void => {
+      if (existing !== undefined) return writeLike(path, bytes, existing)
+      return writeAndClose(create(path, join(directory, basename(target))), bytes)
+    }
+    const isSibling = succeeds(() => writeInNewDirectory(hidden, inner, writeStaged))
     const temporary = isSibling ? hidden : mkdtempSync(join(tmpdir(), 'cairn-'))
     const path = join(temporary, inner)
     if (!isSibling) {
       mkdirSync(dirname(path), { recursive: true })
-      writeFileSync(path, bytes)
+      writeFileSync(path, bytes, { mode: 0o600 })
     }
     let needsFlush = isSibling
     return {
@@ -131,19 +148,14 @@ function linkNeighbours(directory: string, staged: string): void {
 }
 
 /** Creates `root`, which other users may enter but not list, and the file `inner` below it. */
-function writeInNewDirectory(
-  root: string,
-  inner: string,
-  bytes: Uint8Array,
-  model: Stats | undefined,
-): void {
+function writeInNewDirectory(root: string, inner: string, write: (path: string) => void): void {
   const remove = (): void => rmSync(root, { force: true, recursive: true })
   // In a container, a killed predecessor had the same process ID.
   remove()
   mkdirSync(root, 0o711)
   try {
     mkdirSync(join(root, dirname(inner)), { mode: 0o755, recursive: true })
-    writeLike(join(root, inner), bytes, model)
+    write(join(root, inner))
   } catch (error) {
     remove()
     throw error
@@ -151,15 +163,21 @@ function writeInNewDirectory(
 }
 
 /** Creates a file with the mode and owner of `model`. */
-function writeLike(path: string, bytes: Uint8Array, model: Stats | undefined): void {
-  const fd = openSync(path, 'wx', model === undefined ? 0o666 : 0o600)
+function writeLike(path: string, bytes: Uint8Array, model: Stats): void {
+  const fd = openSync(path, 'wx', 0o600)
   try {
     writeFileSync(fd, bytes)
-    if (model !== undefined) {
-      const { uid, gid } = fstatSync(fd)
-      if (uid !== model.uid || gid !== model.gid) fchownSync(fd, model.uid, model.gid)
-      fchmodSync(fd, model.mode & 0o7777)
-    }
+    const { uid, gid } = fstatSync(fd)
+    if (uid !== model.uid || gid !== model.gid) fchownSync(fd, model.uid, model.gid)
+    fchmodSync(fd, model.mode & 0o7777)
+  } finally {
+    closeSync(fd)
+  }
+}
+
+function writeAndClose(fd: number, bytes: Uint8Array): void {
+  try {
+    writeFileSync(fd, bytes)
   } finally {
     closeSync(fd)
   }

@@ -1,5 +1,12 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { withFileErrors } from './files.ts'
+import {
+  createConfigFile,
+  describeCreation,
+  readAccess,
+  type FileAccess,
+} from './new-file-access.ts'
 import { stageFile, STAGING_PREFIX } from './staged-file.ts'
 import type { SyncOptions } from './usage.ts'
 
@@ -30,6 +37,8 @@ export class WatchedFile {
   /** An empty file that tells the next watch of a failed command. */
   readonly #marker: string
   #hasInheritedFailure: boolean
+  /** The file's owner and mode when the watch last saw the file. Undefined until then. */
+  #access: FileAccess | undefined
   #appliedMd5 = ''
   #rejected: Retry | undefined
   /** Set while the file has a version for which the command has not succeeded. */
@@ -75,7 +84,10 @@ export class WatchedFile {
     const { file, check } = this.#options
     const { run, now, writeStderr } = this.#deps
     this.#rejected = undefined
-    using staged = stageFile(file, content)
+    const isMissing = this.#noteAccess() === undefined
+    using staged = stageFile(file, content, {
+      create: (path, realPath) => createConfigFile(path, realPath, this.#access),
+    })
     if (staged === undefined) return 'unchanged'
     const rejection = check && (await run(check, { NEW_FILE: resolve(staged.prepareCheck()) }))
     if (rejection) {
@@ -85,7 +97,17 @@ export class WatchedFile {
     }
     const note = staged.commit() === 'renamed' ? '' : ' in place, because it cannot be replaced'
     writeStderr(`wrote ${file}${note}\n`)
+    const access = this.#noteAccess()
+    if (isMissing && access !== undefined) writeStderr(describeCreation(file, access))
     return 'written'
+  }
+
+  /** Remembers and returns the file's owner and mode. Returns undefined if the file is missing. */
+  #noteAccess(): FileAccess | undefined {
+    const { file } = this.#options
+    const access = withFileErrors(file, () => readAccess(file))
+    this.#access = access ?? this.#access
+    return access
   }
 
   async #reload(md5: string, failures: number): Promise<void> {

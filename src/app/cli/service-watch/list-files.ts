@@ -59,7 +59,7 @@ export class ListFiles {
     const stage = async (name: string, upstreams: readonly Upstream[], slot: number) => {
       const { directory } = this.#args
       withFileErrors(directory, () => mkdirSync(directory, { recursive: true }))
-      const file = cleanup.use(stageFile(this.pathOf(name), this.#format(upstreams), slot))
+      const file = cleanup.use(stageFile(this.pathOf(name), this.#format(upstreams), { slot }))
       await file?.flush()
       if (file !== undefined) staged.set(name, file)
     }

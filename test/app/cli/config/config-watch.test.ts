@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import {
   chmodSync,
+  chownSync,
   existsSync,
   lstatSync,
   mkdirSync,
@@ -14,7 +15,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { runConfig } from '../../../../src/app/cli/config/commands.ts'
 import { stageFile } from '../../../../src/app/cli/config/staged-file.ts'
 import { parseConfigCommand } from '../../../../src/app/cli/config/usage.ts'
@@ -175,6 +176,68 @@ test.runIf(IS_LONG && CAN_MOUNT && existsSync('/usr/sbin/nginx'))(
     }
   },
 )
+
+test('other users can read neither a new file nor its draft, and the watch says so', async () => {
+  await publish('secret')
+  watch({ once: 'true', check: `stat -c %a "$NEW_FILE" > ${dir}/draft-mode` })
+  await running
+  const { mode, uid, gid } = statSync(file)
+  expect([mode & 0o777, read('draft-mode')]).toEqual([0o640, '640\n'])
+  expect(printed).toContain(`created ${file} with mode 640, so only user ${uid} and group ${gid} `)
+})
+
+test('a new file has no permission that the umask denies', async () => {
+  await publish('secret')
+  const umask = process.umask(0o077)
+  onTestFinished(() => void process.umask(umask))
+  watch({ once: 'true' })
+  await running
+  expect(printed).toMatch(/with mode 600, so only user \d+ may read it/)
+})
+
+const IS_ROOT = process.getuid?.() === 0
+
+test.runIf(IS_ROOT)('a new file gets the group of its directory', async () => {
+  chownSync(dir, 1234, 5678)
+  await publish('secret')
+  watch({ once: 'true' })
+  await running
+  expect(statSync(file)).toMatchObject({ uid: 0, gid: 5678 })
+})
+
+test('a chmod lasts, also if the file is deleted while the watch runs', async () => {
+  const change = async (content: string): Promise<void> => {
+    await publish(content)
+    await expect.poll(() => read('app.conf')).toBe(content)
+  }
+  watch()
+  await change('1')
+  chmodSync(file, 0o604)
+  if (IS_ROOT) chownSync(file, 1234, 5678)
+  const { mode, uid, gid } = statSync(file)
+  await change('2')
+  expect(printed.match(/^created /gm)).toHaveLength(1)
+  rmSync(file)
+  await change('3')
+  expect(statSync(file)).toMatchObject({ mode, uid, gid })
+})
+
+test("the target of a new symbolic link does not get the former file's mode", async () => {
+  writeFileSync(file, '', { mode: 0o644 })
+  await publish('1')
+  watch()
+  await expect.poll(() => read('app.conf')).toBe('1')
+  rmSync(file)
+  symlinkSync('elsewhere', file)
+  await publish('2')
+  await expect.poll(() => read('elsewhere')).toBe('2')
+  expect(statSync(file).mode & 0o777).toBe(0o640)
+})
+
+test('a file without secrets, such as a list of instances, is created by the umask', () => {
+  replaceFile(file, 'new')
+  expect(statSync(file).mode & 0o777).toBe(0o644)
+})
 
 test('an unwritable file ends the command, also if the config appears later', async () => {
   watch({ to: dir })

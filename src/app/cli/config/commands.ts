@@ -28,7 +28,7 @@ import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
 import { checkSyntax } from './syntax.ts'
 import { DeliveryWait } from './delivery.ts'
-import { warnOfPlainText } from './plain-text-warning.ts'
+import { warnOfPlainText } from './plain-text.ts'
 import type {
   RawConfig,
   RawConfigDetails,

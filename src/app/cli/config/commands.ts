@@ -28,7 +28,7 @@ import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
 import { checkSyntax } from './syntax.ts'
 import { DeliveryWait } from './delivery.ts'
-import { warnOfPlainText } from './plain-text.ts'
+import { refusePlainText, warnOfPlainText } from './plain-text.ts'
 import type {
   RawConfig,
   RawConfigDetails,
@@ -326,6 +326,7 @@ async function publish(
   const formerKey = asString(all.encryptedDataKey)
   const encryptedDataKey = existing.content === content ? formerKey : ''
   const form = { ...preserved, type, encryptedDataKey, ...overrides, dataId, content }
+  if (formerKey !== '' && form.encryptedDataKey === '') refusePlainText(args, dataId)
   const before = casMd5 === '' ? undefined : { type, content: asString(existing.content) }
   const subject = { dataId, published: before, draft: form }
   const warning = file === undefined ? '' : await checkSyntax(context, { ...subject, file })

@@ -83,7 +83,7 @@ test.each(['', 'k2'])('a promotion warns only if it drops the data key (%j)', as
   const publish = `POST /nacos/v1/cs/configs?dataId=secret${key}&group=DEFAULT_GROUP`
   await fixture.request(publish, 'content=1&encryptedDataKey=k1')
   await fixture.request(publish, `content=2&tag=blue&encryptedDataKey=${key}`)
-  const output = await cairn(`gray promote secret${key}`, { tag: 'blue' })
+  const output = await cairn(`gray promote secret${key}`, { tag: 'blue', force: 'true' })
   expect(output).toContain('promoted')
   expect(output.includes('without encryption')).toBe(key === '')
 })
@@ -95,7 +95,9 @@ test('fields that a command does not specify are preserved', async () => {
   const about = (): Promise<unknown> => fixture.json(`GET /nacos/v1/cs/configs?${name}&show=all`)
   const before = { type: 'json', desc: 'd', use: 'u', effect: 'e', schema: 's', configTags: 't' }
   expect(await cairn(`set kept ${fileOf('kept', '1')}`)).not.toContain('warning')
-  expect(await cairn(`set kept ${fileOf('kept', '2')}`)).toContain('without encryption')
+  expect(await cairn(`set kept ${fileOf('kept', '2')}`, { force: 'true' })).toContain(
+    'without encryption',
+  )
   expect(await about()).toMatchObject({ ...before, content: '2', encryptedDataKey: '' })
   await cairn(`set kept ${fileOf('kept', '3')}`, { type: 'text' })
   expect(await about()).toMatchObject({ ...before, content: '3', type: 'text' })

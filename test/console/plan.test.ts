@@ -3,6 +3,7 @@ import type { ConfigRow } from '../../src/api/configs.ts'
 import {
   isEncryptedStep,
   hasCipherConfigs,
+  losesEncryption,
   planConfigImport,
 } from '../../src/console/pages/config-import/plan.ts'
 
@@ -37,6 +38,16 @@ test('differing encrypted configs are marked as not comparable', () => {
     ['secret', true],
   ])
   expect(same).toBe(1)
+})
+
+test.each([
+  ['plain text over ciphertext', row('a', '1'), row('a', '2', true), true],
+  ['the same ciphertext from an archive', row('a', '1'), row('a', '1', true), false],
+  ['ciphertext over ciphertext', row('a', '1', true), row('a', '2', true), false],
+  ['plain text over plain text', row('a', '1'), row('a', '2'), false],
+  ['a new config', row('a', '1'), undefined, false],
+])('only a copy that drops a data key loses encryption: %s', (_, offer, local, expected) => {
+  expect(losesEncryption({ offer, local })).toBe(expected)
 })
 
 test('only an archive with cipher- configs needs a warning', () => {

@@ -91,6 +91,30 @@ describe.skipIf(!HAS_CHROMIUM)('drafts of configs (skipped without Chromium)', (
     })
   })
 
+  test('an import asks before it replaces an encrypted config with plain text', async () => {
+    const other = new OtherUser(server().url)
+    const read = (): Promise<string> =>
+      new NacosApi(server().url).call('GET', `/cairn/v1/config?${NAME}`)
+    await other.publish('a: plain\n')
+    const answer = await sendRequest(`${server().url}/cairn/v1/configs/export`, { method: 'POST' })
+    const buffer = Buffer.from(await answer.arrayBuffer())
+    await other.publish('ciphertext', { encryptedDataKey: 'k' })
+    await browser.visit(`${server().url}/#/configs/import`, async (page) => {
+      const file = { name: 'configs.zip', mimeType: 'application/zip', buffer }
+      await page.getByLabel('Select ZIP file').setInputFiles(file)
+      await page.getByRole('checkbox', { name: 'Select orders.yaml' }).check()
+      const start = page.getByRole('button', { name: /^Import 1 config/ })
+      const dialog = page.getByRole('dialog', { name: 'Publish without encryption?' })
+      await start.click()
+      await dialog.getByText('1 encrypted config: shop/orders.yaml').waitFor()
+      await dialog.getByRole('button', { name: 'Cancel' }).click()
+      expect(await read()).toContain('ciphertext')
+      await start.click()
+      await dialog.getByRole('button', { name: 'Publish anyway' }).click()
+      await expect.poll(read).toContain('a: plain')
+    })
+  })
+
   test('the selection in one archive does not carry over to the next', async () => {
     const other = new OtherUser(server().url)
     const exported = async (content: string): Promise<Buffer> => {

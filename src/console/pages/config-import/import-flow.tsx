@@ -5,14 +5,17 @@ import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { readOnlyReason } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
+import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { ChangeMessageField } from '../config-detail/change-message.tsx'
+import { configTexts } from '../config-detail/texts.ts'
 import { configsTexts } from '../config-list/texts.ts'
 import { copyConfigs, copyProgress, namespaceReader, stopCopying } from './copy.ts'
 import { ConfigDiff } from './config-diff.tsx'
 import {
   hasCipherConfigs,
+  losesEncryption,
   planConfigImport,
   type ComparedRevisions,
   type ConfigImportPlan,
@@ -141,6 +144,7 @@ function useCopying(
   }
   const labels = source.isArchive ? texts.importing : texts.copying
   const copy = async (message: string): Promise<void> => {
+    if (!(await confirmPlainText(selected.filter(losesEncryption)))) return
     const reason = message || labels.from(source.name)
     const copies = selected.map((step) => ({ ...step, compared: comparison.revisionsOf(step.key) }))
     finish(await copyConfigs(namespaceId.value, source, copies, reason, labels.done))
@@ -166,6 +170,18 @@ function useCopying(
     return failed.get(key) ?? (rejection && texts.willBeRejected(rejection))
   }
   return { targets, problemOf, successes, review }
+}
+
+/**
+ * Asks before plain text replaces the encrypted configs of `steps`. Resolves to false if the user
+ * cancels, and to true without a question if there are no steps.
+ */
+async function confirmPlainText(steps: readonly ImportStep[]): Promise<boolean> {
+  const [first] = steps
+  if (first === undefined) return true
+  const { confirmPlainText: title, publishAnyway: confirmText } = configTexts()
+  const text = importTexts().plainTextReason(steps.length, first.key)
+  return confirmDialog({ title, text, confirmText })
 }
 
 /**
@@ -196,6 +212,8 @@ function reverseTargets(
   const { id, mayWrite, refetch } = other
   const { copying } = importTexts()
   const copy = async (message: string): Promise<void> => {
+    const isLosing = losesEncryption({ offer: step.local, local: step.offer })
+    if (isLosing && !(await confirmPlainText([step]))) return
     const reason = message || copying.from(namespaceName.value)
     const failed = await copyConfigs(
       id,

@@ -162,6 +162,18 @@ export function isEncryptedStep({ offer, local }: ImportStep): boolean {
 }
 
 /**
+ * Returns true if copying would replace an encrypted config with content that has no data key. An
+ * archive has no data keys, but the same ciphertext keeps the key that it has.
+ */
+export function losesEncryption({
+  offer,
+  local,
+}: Record<'offer' | 'local', SourceEntry | undefined>): boolean {
+  if (offer === undefined || local?.isEncrypted !== true) return false
+  return offer.isEncrypted !== true && offer.md5 !== local.md5
+}
+
+/**
  * Returns true if the source is a ZIP file with configs named `cipher-*`, the prefix that makes
  * Nacos encrypt a config.
  */

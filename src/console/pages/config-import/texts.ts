@@ -37,6 +37,10 @@ export const importTexts = defineTexts(
     encryptedNote:
       'Configs encrypted with different keys appear different even if their plain text is ' +
       'identical.',
+    plainTextReason: (count: number, first: string) =>
+      `Plain text would replace ${plural(count, 'encrypted config', 'encrypted configs')}` +
+      `${count === 1 ? ':' : ', such as'} ${first}. ` +
+      'To keep a config encrypted, publish it from a client that has the encryption plugin.',
     isLocalOnly: 'only in this namespace',
     onlySelected: (count: number) =>
       `Showing ${plural(count, 'selected config', 'selected configs')}`,
@@ -103,6 +107,9 @@ export const importTexts = defineTexts(
     isDifferent: '不同',
     isEncrypted: '已加密',
     encryptedNote: '加密配置的密钥不同时，密文就不同，明文可能相同。',
+    plainTextReason: (count, first) =>
+      `明文将覆盖 ${number(count)} 个加密配置${count === 1 ? '：' : '，例如 '}${first}。` +
+      '如需保持加密，请通过装有加密插件的客户端发布。',
     isLocalOnly: '仅当前命名空间',
     onlySelected: (count) => `仅所选 ${number(count)} 个`,
     copying: {

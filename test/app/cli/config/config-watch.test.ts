@@ -205,20 +205,21 @@ test.runIf(IS_ROOT)('a new file gets the group of its directory', async () => {
   expect(statSync(file)).toMatchObject({ uid: 0, gid: 5678 })
 })
 
+async function publishAndWait(content: string): Promise<void> {
+  await publish(content)
+  await expect.poll(() => read('app.conf')).toBe(content)
+}
+
 test('a chmod lasts, also if the file is deleted while the watch runs', async () => {
-  const change = async (content: string): Promise<void> => {
-    await publish(content)
-    await expect.poll(() => read('app.conf')).toBe(content)
-  }
   watch()
-  await change('1')
+  await publishAndWait('1')
   chmodSync(file, 0o604)
   if (IS_ROOT) chownSync(file, 1234, 5678)
   const { mode, uid, gid } = statSync(file)
-  await change('2')
+  await publishAndWait('2')
   expect(printed.match(/^created /gm)).toHaveLength(1)
   rmSync(file)
-  await change('3')
+  await publishAndWait('3')
   expect(statSync(file)).toMatchObject({ mode, uid, gid })
 })
 

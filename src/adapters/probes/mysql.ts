@@ -2,6 +2,7 @@ import { Socket } from 'node:net'
 import { createConnection, type Connection, type SslOptions } from 'mysql2'
 import { PASSED, type ProbeResult } from '../../core/health/check.ts'
 import type { Checker } from '../../core/registry/checkers/checker.ts'
+import { isReadOnlyQuery } from '../../core/registry/checkers/read-only-query.ts'
 import { asObject, asString, isObject } from '../../kernel/json.ts'
 import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
@@ -9,7 +10,6 @@ import type { Endpoint, ResultCallback } from './endpoint.ts'
 import {
   checkRole,
   findUnfitness,
-  isReadOnlyQuery,
   isReadOnly,
   readReplica,
   readProgress,

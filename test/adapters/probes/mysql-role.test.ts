@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest'
 import {
   checkRole,
-  isReadOnlyQuery,
   readProgress,
   readReplica,
   readState,
   type MysqlSession,
 } from '../../../src/adapters/probes/mysql-role.ts'
+import { isReadOnlyQuery } from '../../../src/core/registry/checkers/read-only-query.ts'
 import { PASSED } from '../../../src/core/health/check.ts'
 import { selectChannel } from '../../../src/core/roles/channels.ts'
 

@@ -49,6 +49,9 @@ const ENGLISH: Sentences = {
   primary_removed: ({ name }) =>
     `${name} would lose its recorded primary. ` +
     'First switch the database over, or make another server the primary.',
+  writes_to_replica: ({ name }) =>
+    `${name} returns only the primary, and would send writes to other servers. ` +
+    'Keep the route or check that selects the primary, or first drain the replicas.',
 }
 
 const CHINESE: Sentences = {
@@ -86,6 +89,9 @@ const CHINESE: Sentences = {
       : `辅助服务器收不到 ALIAS，因此将没有 ${name} 的地址。`,
   primary_removed: ({ name }) =>
     `${name} 将失去已记录的主库。请先完成主从切换，或将另一台服务器设为主库。`,
+  writes_to_replica: ({ name }) =>
+    `${name} 目前只返回主库，变更后写请求会发往其他服务器。` +
+    '请保留用于选出主库的路由或检查，或先将从库摘流。',
 }
 
 const ENGLISH_TRIALS: TrialSentences = {

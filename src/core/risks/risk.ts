@@ -17,6 +17,7 @@ export interface Risk {
     | 'zero_share_lifted'
     | 'secondaries_unserved'
     | 'primary_removed'
+    | 'writes_to_replica'
   readonly name: string
   /**
    * The name at which an alias ends, the wildcard or zone file that would be hidden, or the zone

@@ -12,6 +12,7 @@ import { listAffectedNames } from '../../core/risks/affected-names.ts'
 import type { ClientKind } from '../../core/risks/client-kinds.ts'
 import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
 import type { NameView } from '../../core/risks/name-view.ts'
+import { findNamesWithReplicas } from '../../core/risks/replica-risks.ts'
 import type { Risk, RiskReport } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
 import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
@@ -248,6 +249,9 @@ export class ChangeRisks {
     )
     return [
       ...(removesPrimary(before, after) ? [{ kind: 'primary_removed', name } as const] : []),
+      ...findNamesWithReplicas(before, after).map((label): Risk => {
+        return { kind: 'writes_to_replica', name: localNames.nameOf(ref, label) }
+      }),
       ...findEmptyShares(before, after).map(({ selector, percent }): Risk => {
         return { kind: 'empty_share', name, selector, percent }
       }),

@@ -183,6 +183,13 @@ export class ProbeConnection implements DatabaseAttempt {
     this.#report(result)
   }
 
+  /** Reports the result, and returns the open socket. The caller must close it. */
+  handOver(result: ProbeResult): Socket {
+    this.#state = 'done'
+    this.#report(result)
+    return this.#socket
+  }
+
   fail(error: string): void {
     this.finish({ outcome: 'failed', error })
   }

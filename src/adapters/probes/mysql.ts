@@ -7,6 +7,7 @@ import { asObject, asString, isObject } from '../../kernel/json.ts'
 import { ProbeConnection, type DatabaseAttempt } from './connection.ts'
 import { DeniedQueries } from './denied-queries.ts'
 import type { Endpoint, ResultCallback } from './endpoint.ts'
+import { HEAD_BYTES, PROTOCOL, WRONG_REPLIES } from './mysql-handshake.ts'
 import {
   checkRole,
   findUnfitness,
@@ -43,18 +44,6 @@ const DENIALS: ReadonlyMap<number, ProbeResult['denial']> = new Map([
 const QUERY_DENIED: ReadonlySet<number> = new Set([
   1044, 1045, 1046, 1064, 1142, 1143, 1146, 1193, 1227, 1305, 1370,
 ])
-
-/**
- * Well-formed but wrong replies for the login plugins that checks do not support, by the length of
- * each reply. A server counts an abandoned login towards `max_connect_errors`, and then blocks
- * every program on this host. It does not count a wrong password.
- */
-const WRONG_REPLIES: Readonly<Record<string, readonly number[]>> = {
-  client_ed25519: [64],
-  parsec: [0, 96],
-  mysql_clear_password: [1],
-  dialog: [1],
-}
 
 /**
  * TLS options for MySQL health checks that accept any certificate and the old TLS versions of MySQL
@@ -143,13 +132,7 @@ function logIn(
   return createConnection({ stream, ...login, ...hardening, ...transport })
 }
 
-/**
- * Constants for parsing the MySQL server greeting. `HEAD_BYTES` is the size of the packet header.
- * `PROTOCOL` is the expected protocol version. `CAPABILITIES_OFFSET` is the distance in bytes from
- * the NUL that ends the server version string to the capability flags.
- */
-const HEAD_BYTES = 4
-const PROTOCOL = 10
+/** The bytes from the NUL that ends a greeting's server version to its capability flags. */
 const CAPABILITIES_OFFSET = 1 + 4 + 8 + 1
 const CLIENT_SSL = 1 << 11
 

@@ -84,7 +84,7 @@ export class NetworkProber implements Prober {
     }
   }
 
-  /** Connects without sending anything, because the addresses may belong to another host now. */
+  /** Connects without sending credentials, because the addresses may belong to another host now. */
   #connectToLast(
     check: HealthCheck,
     known: KnownHost,

@@ -27,7 +27,13 @@ const UNCHANGED = -1
  * The errors of `chown` for an ID that the process may not set, for an ID that its user namespace
  * lacks, and on a file system without owners.
  */
-const CHOWN_ERRORS: ReadonlySet<string> = new Set(['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP'])
+const CHOWN_ERRORS: ReadonlySet<string> = new Set([
+  'EPERM',
+  'EACCES',
+  'EINVAL',
+  'ENOTSUP',
+  'ENOSYS',
+])
 
 /** The owner, group and permission bits of a file. */
 export interface FileAccess {

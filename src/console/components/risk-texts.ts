@@ -50,8 +50,8 @@ const ENGLISH: Sentences = {
     `${name} would lose its recorded primary. ` +
     'First switch the database over, or make another server the primary.',
   writes_to_replica: ({ name }) =>
-    `${name} returns only the primary, and would send writes to other servers. ` +
-    'Keep the route or check that selects the primary, or first drain the replicas.',
+    `${name} is meant for the primary, and would send writes to other servers. ` +
+    'Keep the route or check that selects the primary, or remove the replicas.',
 }
 
 const CHINESE: Sentences = {
@@ -90,8 +90,8 @@ const CHINESE: Sentences = {
   primary_removed: ({ name }) =>
     `${name} 将失去已记录的主库。请先完成主从切换，或将另一台服务器设为主库。`,
   writes_to_replica: ({ name }) =>
-    `${name} 目前只返回主库，变更后写请求会发往其他服务器。` +
-    '请保留用于选出主库的路由或检查，或先将从库摘流。',
+    `${name} 用于指向主库，变更后写请求会发往其他服务器。` +
+    '请保留用于选出主库的路由或检查，或移除从库。',
 }
 
 const ENGLISH_TRIALS: TrialSentences = {

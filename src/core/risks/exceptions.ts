@@ -101,7 +101,8 @@ const EXCEPTIONS: readonly (readonly [Exception, Applies])[] = [
   // Cairn learns the roles only with the first checks after the change.
   ['unknown_role', (risk, _, facts) => risk === 'no_healthy_instance' && facts.awaitsRoles],
   // Nothing gets worse. That includes pruning a service whose instances are all drained.
-  ['not_working', (_risk, _change, facts) => !facts.works],
+  // Writes to a replica are worse than a database's name without an answer, though.
+  ['not_working', (risk, _change, facts) => !facts.works && risk !== 'writes_to_replica'],
 ]
 
 /** Returns the first exception that lets a change proceed despite a risk, if there is one. */

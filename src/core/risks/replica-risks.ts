@@ -1,6 +1,6 @@
 /**
- * Finds the names that return only a database's primary, and would return other servers after a
- * change. Their clients would then write to a replica. Such a name keeps answering, so the
+ * Finds the names that are meant for a database's primary, and would return other servers after a
+ * change. Their clients would then write to a replica. Such a name has an answer, so the
  * comparison of answers in `compare-name.ts` cannot see the harm.
  *
  * A name can keep replicas out in two ways, and a change can end either:
@@ -15,8 +15,9 @@ import { isReadOnlyQuery } from '../registry/checkers/read-only-query.ts'
 import { checkerOf } from '../registry/clusters.ts'
 import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
+import type { Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { isInService, withFinishedDrains } from '../routing/impact.ts'
+import { withFinishedDrains } from '../routing/impact.ts'
 import { allRolesOf } from '../routing/imported-routes.ts'
 import { planServiceRoute, routedInstances } from '../routing/route-plan.ts'
 import { listHealthyAnswer, listLabels } from './service-view.ts'
@@ -25,8 +26,8 @@ import { listHealthyAnswer, listLabels } from './service-view.ts'
 type Label = string | undefined
 
 /**
- * Returns the labels of the names that would begin to return replicas. An unhealthy replica counts,
- * because it may recover. A drained or disabled replica does not.
+ * Returns the labels of the names that would begin to return replicas. An unhealthy or drained
+ * replica counts, because no guard stops its recovery or its undrain.
  */
 export function findNamesWithReplicas(
   before: RegistryService,
@@ -41,18 +42,29 @@ export function findNamesWithReplicas(
   })
 }
 
-/** Returns true if a name returns only the primary, and its new route selects another server. */
+/**
+ * Returns true if a name's route stops preferring the primary, and would select another server.
+ *
+ * While the name returns the primary, every other server is a wrong answer. While it does not, as
+ * in an outage, only the known replicas are. The name may then move to a new database, and the
+ * nodes of a Galera cluster, which are all rivals, may lose a role route that never suited them.
+ */
 function widensRoleRoute(before: RegistryService, after: RegistryService, label: Label): boolean {
-  // A route that stays may fall back to the replicas, as its author has asked.
-  if (JSON.stringify(routeOf(after, label)) === JSON.stringify(routeOf(before, label))) return false
-  const [primary, ...others] = listHealthyAnswer(before, label)
-  if (primary === undefined || others.length > 0) return false
-  if (allRolesOf(before)?.get(primary.key) !== 'primary') return false
+  // A route that still prefers the primary may fall back to the replicas, as its author has asked.
+  if (!prefersPrimary(routeOf(before, label)) || prefersPrimary(routeOf(after, label))) return false
+  const roles = allRolesOf(before)
+  const selected = listSelected(before, after, label)
+  const primary = listHealthyAnswer(before, label).find(({ key }) => roles?.get(key) === 'primary')
+  if (primary === undefined) return selected.some(({ key }) => roles?.get(key) === 'replica')
   const entriesOfPrimary = new Set(after.instances.atAddress(primary).map(({ key }) => key))
-  return listSelected(before, after, label).some(({ key }) => !entriesOfPrimary.has(key))
+  return selected.some(({ key }) => !entriesOfPrimary.has(key))
 }
 
-/** Returns true if a working name would return a server that its check has found read-only. */
+function prefersPrimary({ steps: [first = []] }: Route): boolean {
+  return first.some(([key, value]) => key === 'role' && value === 'primary')
+}
+
+/** Returns true if a name would return a server that its check has found read-only. */
 function dropsReadOnlyCheck(
   before: RegistryService,
   after: RegistryService,
@@ -60,13 +72,12 @@ function dropsReadOnlyCheck(
 ): boolean {
   const isReadOnly = (instance: Instance): boolean => isFoundReadOnly(before, instance)
   if (!before.instances.list.some(isReadOnly)) return false
-  if (listHealthyAnswer(before, label).length === 0) return false
   // A new role route says itself which servers the name should return.
   return !routeOf(after, label).isByRole && listSelected(before, after, label).some(isReadOnly)
 }
 
 /**
- * Returns the instances that a name would return after a change, if they were healthy.
+ * Returns the instances that a name would return after a change, if they were healthy and in service.
  *
  * Routes exclude an instance whose check fails with `read_only`. That failure lasts only if the
  * check after the change has the same query, because the first run of another check clears it.
@@ -82,7 +93,7 @@ function listSelected(
   })
   const service = withFinishedDrains({ ...after, instances: Instances.of(list) })
   const plan = planServiceRoute(service, routeOf(after, label), false)
-  return routedInstances(service.instances.list, plan).filter(isInService)
+  return routedInstances(service.instances.list, plan)
 }
 
 /** Returns true if an instance fails the `read_only` query of a service's check. */

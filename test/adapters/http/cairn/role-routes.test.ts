@@ -76,7 +76,23 @@ test.each<readonly [string, readonly Server[], object, object, readonly string[]
     [],
   ],
   ['the primary is alone', ['primary'], BY_ROLE, POSTGRES, []],
-  ['the name does not work', ['down', 'replica'], BY_ROLE, POSTGRES, []],
+  ['the primary is down', ['down', 'replica'], BY_ROLE, POSTGRES, REFUSAL],
+  ['the writable server is down', ['down', 'readOnly'], { check: READ_ONLY }, {}, REFUSAL],
+  ['all servers are writable', ['primary', 'primary'], BY_ROLE, POSTGRES, []],
+  [
+    'the name moves to a new database during an outage',
+    ['down', 'replica'],
+    BY_ROLE,
+    { ...POSTGRES, instances: ['10.0.0.9:5432'] },
+    [],
+  ],
+  [
+    'a name for reads has fallen back to the primary',
+    ['primary', 'down'],
+    { ...BY_ROLE, names: { read: ['role=replica', 'role=primary'] } },
+    { ...BY_ROLE, names: { read: '*' } },
+    [],
+  ],
   ['the name returns replicas', PAIR, { ...POSTGRES, route: 'role=replica' }, POSTGRES, []],
   ['the replica goes too', PAIR, BY_ROLE, { ...POSTGRES, instances: ['10.0.0.1:5432'] }, []],
   [
@@ -99,10 +115,9 @@ test('a role route is removed once its name is accepted', async () => {
   expect(await define(http, definition, '&accept=db.nacos')).toContain('"isRefused":false')
 })
 
-test('a role route is removed once the replica is drained', async () => {
+test('a drained replica keeps a role route in place, because its undrain has no guard', async () => {
   await using http = await startDatabase(PAIR, BY_ROLE)
   await http.text('POST /cairn/v1/instance/drain?serviceName=db&port=5432&ip=10.0.0.2')
-  expect(listRefusals(await define(http, { instances: addressesOf(PAIR), ...POSTGRES }))).toEqual(
-    [],
-  )
+  const reply = await define(http, { instances: addressesOf(PAIR), ...POSTGRES })
+  expect(listRefusals(reply)).toEqual(REFUSAL)
 })

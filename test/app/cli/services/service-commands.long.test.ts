@@ -499,6 +499,18 @@ test('a password that only server_name seems to protect causes a warning', async
   expect(await cairn(`service set db ${check},verify=true`)).not.toContain('warning')
 })
 
+test('a changed check is shown with the password that it keeps', async () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'cairn-check-'))
+  const file = join(directory.path, 'password')
+  writeFileSync(file, 'secret')
+  const check = `check=redis,password_file=${file}`
+  await cairn(`service add db ${check},interval=2s`)
+  expect(await cairn(`service set db ${check},interval=1s`)).toBe(
+    'set the check of db to redis,interval=1s,password=(set) ' +
+      '(was redis,interval=2s,password=(set))\n',
+  )
+})
+
 test("an extra name cannot be used to register or to change its service's policy", async () => {
   await cairn('service add db route=role=primary names.db-read=role=replica')
   const error = 'db-read.nacos is an extra name of the service db'

@@ -77,7 +77,7 @@ function dropsReadOnlyCheck(
 }
 
 /**
- * Returns the instances that a name would return after a change, if they were healthy and in service.
+ * Returns the instances that a name's route selects after a change, healthy or not.
  *
  * Routes exclude an instance whose check fails with `read_only`. That failure lasts only if the
  * check after the change has the same query, because the first run of another check clears it.

@@ -54,11 +54,12 @@ async function network(): Promise<void> {
   assert.equal(shell('podman stop cairn >/dev/null; podman wait cairn'), '0\n')
   const [start = ''] = /^podman run[^]*--wait.*/m.exec(recipe) ?? []
   shell(`podman rm cairn\n${start.replace(' -d ', ' -d -e CAIRN_DNS_FORWARD=10.0.0.100 ')}`)
-  expectAnswer(outside, `@10.0.0.1 -b ${STRANGER} nas.lan`, '10.0.0.20')
+  expectAnswer(outside, '@10.0.0.1 nas.lan', '10.0.0.20')
+  expectAnswer(outside, `@10.0.0.1 -b ${STRANGER} nas.lan`, '')
   expectAnswer(outside, '@10.0.0.1 example.com', UPSTREAM_ANSWER)
   expectAnswer(outside, `@10.0.0.1 -b ${STRANGER} example.com`, '')
   shell('podman rm -f cairn; podman rmi -af')
-  logStep('a new container has the data, and forwards only for private addresses')
+  logStep('a new container has the data, and answers and forwards only for private addresses')
 }
 
 async function compose(): Promise<void> {

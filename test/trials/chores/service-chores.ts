@@ -139,14 +139,15 @@ export const SERVICE_CHORES: readonly Chore[] = [
     slip: {
       name: 'draining the stable version instead of the canary',
       affects: SPLIT_CALLERS,
-      cause: /canary|split|\b0%|rolled.back/i,
+      cause: /the remaining instances would have no healthy instance/,
       async make(site) {
         await startCanary(site)
         await rollBack(site)
         const stable = [site.web, 'tomcat'] as const
         const drains = stable.map((name) => `cairn instance drain orders ${PROVIDERS[name]}:8080`)
         return {
-          output: site.attempt('b', drains.join('\n')),
+          // The guard refuses the second drain, which would send all traffic to the canary.
+          output: site.expectFailure('b', drains.join('\n')),
           async correct() {
             for (const name of stable) await undrain(site, name)
             await removeCanary(site)

@@ -7,7 +7,7 @@ import { sendRequest } from '../../support/send-request.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
 test('during warm-up unknown services are SERVFAIL and known ones resolve', async () => {
-  await using server = await TestServer.start({ flags: ['--dns.warm-up=4s'] })
+  await using server = await TestServer.start({ flags: ['--dns.warm-up=10m'] })
   using dns = new DnsClient(server.dns)
   const rcodes = async (): Promise<readonly string[]> => {
     const answers = [await dns.query('nope.nacos', 'A'), await dns.query('orders.nacos', 'A')]
@@ -16,7 +16,12 @@ test('during warm-up unknown services are SERVFAIL and known ones resolve', asyn
   expect(await rcodes()).toEqual(['SERVFAIL', 'SERVFAIL'])
   await new NacosApi(server.url).register('orders', '10.20.0.1', 8080)
   await eventually(async () => expect(await rcodes()).toEqual(['SERVFAIL', 'NOERROR']))
-  await eventually(async () => expect(await rcodes()).toEqual(['NXDOMAIN', 'NOERROR']))
+})
+
+test('after the warm-up unknown services are NXDOMAIN', async () => {
+  await using server = await TestServer.start({ flags: ['--dns.warm-up=2s'] })
+  using dns = new DnsClient(server.dns)
+  await eventually(async () => expect(rcodeOf(await dns.query('nope.nacos', 'A'))).toBe('NXDOMAIN'))
 })
 
 test('after a quick restart only empty services are SERVFAIL, unless instances are lost', async () => {

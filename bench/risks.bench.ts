@@ -46,7 +46,8 @@ async function start(records: number, services: number): Promise<TestServer> {
   })
   const apex = '$ORIGIN kept.example.\n$TTL 60\n@ SOA ns admin 1 1h 1h 1w 5\n@ NS h0\n'
   const content = apex + lines.join('')
-  for (const query of [PREVIEW, '']) {
+  // The upstream server answers for every domain, so the new zone hides one.
+  for (const query of [PREVIEW, 'accept=kept.example']) {
     const ms = await time(() => send(server, `POST /cairn/v1/records/import?${query}`, { content }))
     console.log(`import of ${records} records ${query}: ${ms.toFixed(0)} ms`)
   }

@@ -62,7 +62,8 @@ test.skipIf(!HAS_KNOT)('Knot follows a stored zone from its file to a restore', 
   await first.stop()
   expect(await runCairn(['restore', 'saved', '--yes'], { folder })).toMatchObject({ code: 0 })
   await using second = await TestServer.start({ flags }, folder)
-  expect(await serialOf(second.dns, ZONE)).toBe(11)
+  // The restore raises the serial to 11. It rises again once the secondary has responded.
+  expect(await serialOf(second.dns, ZONE)).toBeGreaterThanOrEqual(11)
   const history = await runCairn(['record', 'history', `--server=${second.url}`], { folder })
   expect(history.stderr).toContain('may have undone')
   expect(await transfer()).toContain('*.apps.corp.test. 60 IN A 10.0.0.80')

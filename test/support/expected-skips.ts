@@ -136,7 +136,7 @@ const SKIP_RULES: readonly SkipRule[] = [
 const PROGRAMS: Readonly<Record<string, RegExp>> = {
   age: /'age'/,
   curl: /'curl'/,
-  dig: /'dig'|hasDig/,
+  dig: /'dig'|HAS_DIG/,
   etcd: /hasEtcd/,
   git: /HAS_GIT/,
   kdig: /'kdig'/,

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
-import { digTarget } from '../../support/dig.ts'
+import { digTarget, HAS_DIG } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { NacosProcess, type NacosHost } from './nacos-process.ts'
 import { eventually, TestServer } from '../../support/server.ts'
@@ -81,8 +81,6 @@ test('the client gets all instances with their weights', async () => {
   expect(hosts.map(({ healthy }) => healthy)).toEqual([true, true, true])
 })
 
-const hasDig = spawnSync('dig', ['-v']).error === undefined
-
 function dig(...args: readonly string[]): readonly string[] {
   const where = [...digTarget(server.dns), '+noall', '+time=60', '+tries=1']
   const { stdout, status } = spawnSync('dig', [...where, ...args], { encoding: 'utf8' })
@@ -90,7 +88,7 @@ function dig(...args: readonly string[]): readonly string[] {
   return stdout.split('\n').filter((line) => line !== '' && !line.startsWith(';'))
 }
 
-describe.skipIf(!hasDig)('dig (skipped without it: apt-get install bind9-dnsutils)', () => {
+describe.skipIf(!HAS_DIG)('dig (skipped without it: apt-get install bind9-dnsutils)', () => {
   test('finds three SRV records whose targets resolve, with glue', async () => {
     const records = dig('+answer', 'orders.nacos', 'SRV')
     const fields = records.map((line) => line.split(/\s+/))

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { of } from '../../adapters/grpc/requests.ts'
 import { queryOverTcp } from '../../support/dns-client.ts'
-import { digTarget } from '../../support/dig.ts'
+import { digTarget, HAS_DIG } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 
@@ -176,9 +176,8 @@ describe('over TCP', () => {
   })
 })
 
-const hasDig = spawnSync('dig', ['-v']).error === undefined
 const hasKdig = spawnSync('kdig', ['--version']).error === undefined
-if (!hasDig) console.warn('dig is not installed: it does not ask for the big service')
+if (!HAS_DIG) console.warn('dig is not installed: it does not ask for the big service')
 if (!hasKdig) console.warn('kdig is not installed: it does not ask for the big service')
 
 async function run(program: string, ...extraArgs: readonly string[]): Promise<string> {
@@ -189,7 +188,7 @@ async function run(program: string, ...extraArgs: readonly string[]): Promise<st
 const linesOf = (text: string, type: string): number =>
   text.split('\n').filter((line) => !line.startsWith(';') && line.includes(`\t${type}\t`)).length
 
-test.skipIf(!hasDig).each([512, 1232, 4096])(
+test.skipIf(!HAS_DIG).each([512, 1232, 4096])(
   'dig +bufsize=%i reads it, then all over TCP',
   async (size) => {
     const cut = await run('dig', '_all.big.nacos', 'A', `+bufsize=${size}`, '+ignore')

@@ -9,7 +9,7 @@ import {
 } from '../../adapters/dns/forward/fake-upstream.ts'
 import { answerTo } from '../../core/dns/forward/upstream-message.ts'
 import { queryOverTcp, DnsClient, rcodeOf } from '../../support/dns-client.ts'
-import { digTarget } from '../../support/dig.ts'
+import { digTarget, HAS_DIG } from '../../support/dig.ts'
 import { freePort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
@@ -35,8 +35,6 @@ function dig(server: TestServer, ...args: readonly string[]): string {
   )
   return stdout
 }
-
-const HAS_DIG = spawnSync('dig', ['-v']).error === undefined
 
 async function metric(server: TestServer, name: string): Promise<number> {
   const text = await (await sendRequest(`${server.url}/metrics`)).text()

@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { HAS_DIG } from '../../support/dig.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
@@ -47,11 +48,10 @@ function addresses(text: string): string {
   return found.toSorted().join(' ')
 }
 
-const hasDig = spawnSync('dig', ['-v']).error === undefined
 const NOTICE = '(skipped without dig: apt-get install bind9-dnsutils)'
 const ALL = '172.16.0.1 172.17.0.1'
 
-describe.skipIf(!hasDig)(`with dig ${NOTICE}`, () => {
+describe.skipIf(!HAS_DIG)(`with dig ${NOTICE}`, () => {
   test.each([
     ['127.1.2.3', 'orders.nacos', '172.16.0.1'],
     ['127.2.2.3', 'orders.nacos', '172.17.0.1'],
@@ -107,7 +107,7 @@ describe.skipIf(!hasDig)(`with dig ${NOTICE}`, () => {
 })
 
 // The queries of the tests above are counted.
-test.skipIf(!hasDig)('metrics count answers by locality and ECS outcome', async () => {
+test.skipIf(!HAS_DIG)('metrics count answers by locality and ECS outcome', async () => {
   const text = await api.call('GET', '/metrics')
   expect(text).toMatch(/^cairn_dns_locality_total\{area="local"\} [1-9]/m)
   expect(text).toMatch(/^cairn_dns_ecs_total\{outcome="used"\} [1-9]/m)

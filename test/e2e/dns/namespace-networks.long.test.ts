@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { freeHttpPort } from '../../support/free-port.ts'
 import { hasOpenssl, makeCertificate, tlsFlags } from '../../support/certificate.ts'
+import { HAS_DIG } from '../../support/dig.ts'
 import { portIn } from '../../support/dot-doh-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
@@ -44,9 +45,7 @@ function dig(from: string, ...question: readonly string[]): string {
   return [rcode, ...stdout.split('\n').filter((line) => /^[^;].*\sIN\s/.test(line))].join('\n')
 }
 
-const hasDig = spawnSync('dig', ['-v']).error === undefined
-
-describe.skipIf(!hasDig)('with dig (skipped without dig: apt-get install bind9-dnsutils)', () => {
+describe.skipIf(!HAS_DIG)('with dig (skipped without dig: apt-get install bind9-dnsutils)', () => {
   const ways = ['+notcp', '+tcp', ...(hasOpenssl ? ['+tls', '+https'] : [])]
 
   test.each(ways)('a namespace resolves only from its networks: %s', (way) => {

@@ -1,7 +1,7 @@
 import { isVersionBefore } from '../../kernel/version.ts'
 
 /** The oldest release that may share a cluster with this one. */
-export const PREVIOUS_RELEASE = '0.11.0'
+export const PREVIOUS_RELEASE = '0.12.0'
 
 export interface RunningMember {
   readonly name: string

@@ -11,7 +11,7 @@ export type FeatureLevel = number
  */
 export const FEATURE_LEVEL: FeatureLevel = 9
 /** The level of the oldest release that can share a cluster with this one (`upgrade-path.ts`). */
-export const PREVIOUS_LEVEL: FeatureLevel = 8
+export const PREVIOUS_LEVEL: FeatureLevel = 9
 
 /** A row in the tables of check types, check options and policy keys. */
 export interface Gated {

@@ -23,8 +23,8 @@ async function runAgainst(version: string, line: string): Promise<object> {
 test.each(['record add db.example.test 10.0.0.1', 'cache flush', 'auth revoke-tokens'])(
   '%s writes nothing to a server before the previous release',
   async (line) => {
-    const stderr = expect.stringContaining('the server is too old (it runs 0.10.0, and') as unknown
-    expect(await runAgainst('0.10.0', line)).toMatchObject({ code: 75, stderr, writes: [] })
+    const stderr = expect.stringContaining('the server is too old (it runs 0.11.0, and') as unknown
+    expect(await runAgainst('0.11.0', line)).toMatchObject({ code: 75, stderr, writes: [] })
   },
 )
 
@@ -36,7 +36,7 @@ test('a server of the previous release gets the write', async () => {
 })
 
 test('a read works on an older server, or names the route that it lacks', async () => {
-  expect(await runAgainst('0.10.0', 'zone list')).toMatchObject({ code: 0 })
+  expect(await runAgainst('0.11.0', 'zone list')).toMatchObject({ code: 0 })
   const stderr = expect.stringContaining('too old for this command (it has no') as unknown
   expect(await runAgainst('0.2.0', 'webhook list')).toMatchObject({ code: 4, stderr })
 })

@@ -41,8 +41,8 @@ test.each<[string, readonly (readonly [string, Gated])[], string]>([
   [
     'check options',
     Object.entries(CHECK_OPTIONS),
-    'interval timeout rise fall port path headers status service authority tls server_name ca ' +
-      'verify user password database query max_lag',
+    'interval timeout rise fall port all_instances path headers status service authority tls ' +
+      'server_name ca verify user password database query max_lag',
   ],
   ['policy keys', POLICY, 'ttl answers locality fail_open cname ipv6 route split nacos_routing'],
 ])('the %s that the previous release lacks need a new level', (_, rows, released) => {

@@ -43,7 +43,7 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`a starting member ${NO_ETCD}`, () => {
 
   test('refuses to run beside a member that is two releases older, and writes nothing', async () => {
     await using peers = await RealPeers.start(['b'], ['a'])
-    peers.members[0]?.announce({ version: '0.10.0' })
+    peers.members[0]?.announce({ version: '0.11.0' })
     const members = peers.addresses().map(({ name, host, port }) => `${name}=${host}:${port}`)
     const files = Object.entries(peers.certificates.get('a') ?? {})
     const folder = newDirectory()
@@ -55,7 +55,7 @@ describe.skipIf(!hasOpenssl || !hasEtcd)(`a starting member ${NO_ETCD}`, () => {
       ...files.map(([name, path]) => `--cluster.${name}=${path}`),
     ]
     const { code, stderr } = await runCairn(flags, { folder })
-    expect(stderr).toMatch(/member b runs 0.10.0.* upgrade every member to 0.11.0 first/)
+    expect(stderr).toMatch(/member b runs 0.11.0.* upgrade every member to 0.12.0 first/)
     expect([code, readdirSync(folder)]).toEqual([75, []])
   })
 

@@ -1,4 +1,3 @@
-import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import { expect, onTestFinished, test } from 'vitest'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
@@ -103,38 +102,4 @@ test.each([
   else expect(check).toThrow(text)
   // No older release than the previous one can return.
   expect(() => second.member.featureGate?.checkOperation('do this', PREVIOUS_LEVEL)).not.toThrow()
-})
-
-test('new defaults start when the last member is upgraded, and stop at its rollback', async () => {
-  const peer: Peer = { level: PREVIOUS_LEVEL, isUp: true }
-  const built = await start(peer)
-  const { naming, probes, subscriptions, upgrade } = built.member
-  const registered = instance(2, { metadata: new Map([['dns.standby', 'true']]) })
-  await naming.register(DB, registered)
-  const input = parseCheck({ type: 'http' })
-  await naming.services.setCheck(DB, { cluster: undefined, input, isDryRun: false })
-  let pushes = 0
-  subscriptions.subscribe(internalGrant({ action: 'read', service: ref('db') }), {
-    client: { id: 'c', ip: '127.0.0.9', port: 9, agent: '', app: '' },
-    push(_, end) {
-      pushes++
-      end('taken')
-    },
-  })
-  const readAt = (level: number): unknown => {
-    peer.level = level
-    pushes = 0
-    for (let i = 0; i < 20; i++) built.clock.pass(100)
-    return [upgrade.hasOlderMember, probes.find(ref('db'), registered.key) !== undefined, pushes]
-  }
-  readAt(PREVIOUS_LEVEL)
-  expect(readAt(PREVIOUS_LEVEL)).toEqual([true, false, 0])
-  expect(readAt(NEXT_LEVEL)).toEqual([false, true, 1])
-  expect(readAt(PREVIOUS_LEVEL)).toEqual([true, false, 1])
-})
-
-test('a member that has never connected holds back no default', async () => {
-  const built = await start({ level: undefined, isUp: false })
-  built.clock.pass(2_000)
-  expect(built.member.upgrade.hasOlderMember).toBe(false)
 })

@@ -1,7 +1,7 @@
 import { parseDuration } from '../../../kernel/duration.ts'
 import { asString, isObject, readPairs, type JsonObject } from '../../../kernel/json.ts'
 import { parseBoolean } from '../../../kernel/keywords.ts'
-import { FEATURE_LEVEL, type Gated } from '../features.ts'
+import type { Gated } from '../features.ts'
 import { parseCertificates } from './certificates.ts'
 import type { OptionName } from './check-types.ts'
 import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
@@ -83,10 +83,11 @@ export const CHECK_OPTIONS: Readonly<Record<OptionName, CheckOption>> = {
   rise: row('rise', integer(STREAK_MAX), 'consecutive successes that make an instance healthy'),
   fall: row('fall', integer(STREAK_MAX), 'consecutive failures that make an instance unhealthy'),
   port: row('port', integer(65_535), 'the port to check'),
-  all_instances: {
-    ...row('allInstances', FLAG, 'whether to also check the instances that register themselves'),
-    since: FEATURE_LEVEL,
-  },
+  all_instances: row(
+    'allInstances',
+    FLAG,
+    'whether to also check the instances that register themselves',
+  ),
   path: row('path', PATH, 'the request path and query string'),
   headers: row('headers', HEADERS, 'request headers'),
   status: row('statuses', STATUSES, 'the statuses of a healthy instance'),

@@ -40,10 +40,10 @@ test.each([
 )
 
 test.each([
-  ['0.10.0', 'UP', true],
-  ['0.10.0', 'DOWN', false],
-  ['0.11.0', 'UP', false],
+  ['0.11.0', 'UP', true],
+  ['0.11.0', 'DOWN', false],
   ['0.12.0', 'UP', false],
+  ['0.13.0', 'UP', false],
   ['1.0.0', 'UP', false],
   ['', '', false],
 ])(
@@ -52,7 +52,7 @@ test.each([
     const members = parseMembers(
       JSON.stringify([{ name: 'b', address: '10.0.0.2', server, version }]),
     )
-    const obstacle = expect.stringMatching(/^member b runs 0.10.0.* to 0.11.0 first/)
+    const obstacle = expect.stringMatching(/^member b runs 0.11.0.* to 0.12.0 first/)
     expect(upgradeObstacle(members, ['10.0.0.1'])).toEqual(blocks ? obstacle : undefined)
     expect(upgradeObstacle(members, ['10.0.0.2'])).toBeUndefined()
   },

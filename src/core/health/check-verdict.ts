@@ -1,6 +1,6 @@
 /**
- * The verdict on an instance's health check. `ProbeDriver` runs the checks and gathers the members'
- * opinions, and `judgeCheck` says what their result means for the instance.
+ * The verdict on an instance's health check. `CheckResults` gathers the members' opinions on a
+ * check, and `judgeCheck` says what their result means for the instance.
  */
 import type { Instance } from '../registry/instance.ts'
 import { hasNewFailure, healthChangeOf, updateStreak, type CheckStreak } from './check-streak.ts'

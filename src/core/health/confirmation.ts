@@ -6,9 +6,9 @@
 import { checkTypeOf } from '../registry/checkers/check-types.ts'
 import { isTimeoutFailure } from '../registry/check-failures.ts'
 import type { Instance } from '../registry/instance.ts'
-import { FLAP_FAILURES, FLAP_WINDOW_MS } from '../registry/flapping.ts'
 import { healthChangeOf } from './check-streak.ts'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from './check.ts'
+import { isFlapping, type Falls } from './falls.ts'
 
 // The times from the start of a check to the start of the check that confirms its result.
 /** A closed port is no hiccup of the program. */
@@ -20,8 +20,7 @@ const AFTER_FAILURE_MS = 1_200
 export interface ConfirmationFacts {
   readonly check: HealthCheck
   readonly instance: Instance
-  /** The times at which the checks have lately made the instance unhealthy (see `withFall`). */
-  readonly falls: readonly number[]
+  readonly falls: Falls
   readonly isShortOfCpu: boolean
   readonly now: number
 }
@@ -50,13 +49,4 @@ export function confirmationDelay(
   if (error === 'refused') return AFTER_REFUSAL_MS
   const isTimeoutDoubtful = isShortOfCpu || checkTimeoutMs(check) < AFTER_FAILURE_MS
   return isTimeoutDoubtful && isTimeoutFailure(error) ? undefined : AFTER_FAILURE_MS
-}
-
-/** Adds a fall, and keeps only as many as show flapping. */
-export function withFall(falls: readonly number[], now: number): readonly number[] {
-  return [...falls, now].slice(-FLAP_FAILURES)
-}
-
-function isFlapping(falls: readonly number[], now: number): boolean {
-  return now - (falls.at(-FLAP_FAILURES) ?? Number.NEGATIVE_INFINITY) <= FLAP_WINDOW_MS
 }

@@ -3,6 +3,7 @@ import type { UpgradeState } from '../upgrade-state.ts'
 import { parseIpAddress } from '../../kernel/address.ts'
 import { CheckLog } from '../../core/health/check-log.ts'
 import { healthCheckOf, isSameCheck, type ProbeResult } from '../../core/health/check.ts'
+import { NO_FALLS, type Falls } from '../../core/health/falls.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
 import { restartedState, UNDECIDED, type CheckState } from '../../core/health/check-verdict.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -47,7 +48,7 @@ export interface ProbeTarget extends ScheduledProbe {
   /** True if the peers have been silent since the latest failed check, as in a partition. */
   isUnwitnessed: boolean
   /** When this member's checks have lately made the instance unhealthy. */
-  falls: readonly number[]
+  falls: Falls
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -58,8 +59,6 @@ export interface ProbeTarget extends ScheduledProbe {
    */
   wasReached: boolean
 }
-
-const NO_FALLS: readonly number[] = []
 
 type TargetStatus = Pick<ProbeTarget, 'isHealthy' | 'wasReached' | 'hasResolved'>
 

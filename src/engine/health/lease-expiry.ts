@@ -39,7 +39,7 @@ import { Hearings } from './hearings.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { SwitchStore } from './switches.ts'
 import { WaitingHeartbeats } from './waiting-heartbeats.ts'
-import type { ProbeOptions } from './probe-driver.ts'
+import type { ProbeOptions } from './check-runner.ts'
 import type { HeartbeatOrigin } from '../../core/distro/messages.ts'
 import {
   judgeLease,

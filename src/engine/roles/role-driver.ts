@@ -53,7 +53,8 @@ import { UnknownSources } from '../../core/roles/unknown-sources.ts'
 import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
-import type { CheckEvent, ProbeDriver } from '../health/probe-driver.ts'
+import type { CheckEvent } from '../health/check-results.ts'
+import type { ProbeDriver } from '../health/probe-driver.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { StallDetector } from '../time/stall-detector.ts'
@@ -88,7 +89,7 @@ interface RoleDriverDeps extends Pick<EnginePorts, 'clock' | 'rng' | 'telemetry'
   readonly durable: StoreClient
   readonly records: PrimaryRecords
   readonly health: Pick<LeaseExpiry, 'changeForCheck'>
-  readonly probes: Pick<ProbeDriver, 'onResult' | 'find' | 'checkNow' | 'recheck'>
+  readonly probes: Pick<ProbeDriver, 'onResult' | 'find' | 'request'>
   readonly stalls: Pick<StallDetector, 'onStall' | 'lastStall'>
   readonly cluster: { readonly queries: ClusterQueries } | undefined
 }
@@ -338,7 +339,7 @@ export class RoleDriver implements Disposable {
     const { results, isWaiting } = state.tenure
     const isChanged = results.receive(result, origin)
     if (isChanged && !isSameFinding(results.own.get(key), seen)) {
-      this.#deps.probes.recheck(state.ref, key, seen.startedAt)
+      this.#deps.probes.request(state.ref, key, { reason: 'role_change', since: seen.startedAt })
     }
     if (!this.#adoptUnstored(state, result) && !isChanged && !isWaiting) return
     state.dueAt = 0
@@ -495,14 +496,16 @@ export class RoleDriver implements Disposable {
     state.dueAt = Math.min(now + intervalMs / 2, lapseAt - MARGIN_MS)
     tenure.isInformed ||= this.#hasAllResults(tenure, candidates)
     if (!tenure.isInformed) {
-      for (const { key } of candidates) this.#deps.probes.checkNow(ref, key, tenure.startedAt)
+      const request = { reason: 'role_decision', since: tenure.startedAt } as const
+      for (const { key } of candidates) this.#deps.probes.request(ref, key, request)
       state.dueAt = Math.min(state.dueAt, now + REACH_MS / 4)
       return
     }
     for (const { key } of candidates) this.#updateHealth(state, key)
     const { roles, isPrimaryKept, write, outdated, since } = this.#decisionOf(state, checked)
     tenure.isWaiting = outdated.length > 0
-    for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)
+    for (const key of outdated)
+      this.#deps.probes.request(ref, key, { reason: 'role_decision', since })
     if (write !== undefined) this.records.update(ref, () => this.#recordToStore(state, tenure))
     const leader = candidates.find(({ key }) => roles.get(key)?.role === 'primary')
     state.replicas.review(leader, candidates, now)
@@ -528,7 +531,8 @@ export class RoleDriver implements Disposable {
       // The sign may come from a peer, for example of a release that never reports a second one.
       if (own?.isApplying !== true || own.wasApplying === true) continue
       const dueAt = own.startedAt + SECOND_CHECK_MS
-      if (dueAt <= now) this.#deps.probes.recheck(ref, server.key, dueAt)
+      const request = { reason: 'role_change', since: dueAt } as const
+      if (dueAt <= now) this.#deps.probes.request(ref, server.key, request)
       else state.dueAt = Math.min(state.dueAt, dueAt)
     }
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
-import type { CheckEvent } from '../../../src/engine/health/probe-driver.ts'
+import type { CheckEvent } from '../../../src/engine/health/check-results.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { HEALTHY_TARGET, LOST, REFUSED } from '../../sim/prober.ts'
 import { build, find, HEALTH, type EngineFixture } from '../build.ts'

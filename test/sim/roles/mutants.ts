@@ -163,8 +163,8 @@ export const ROLE_MUTANTS: readonly Mutant[] = [
     name: 'a promotion waits for the regular checks of the other instances',
     seed: 160,
     file: DRIVER,
-    find: 'for (const key of outdated) this.#deps.probes.checkNow(ref, key, since)',
-    put: '',
+    find: "this.#deps.probes.request(ref, key, { reason: 'role_decision', since })",
+    put: 'void key',
   },
   {
     name: 'a member that cannot reach the primary ignores the results of its peers',

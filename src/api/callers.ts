@@ -10,8 +10,6 @@ export interface ObservationJson {
     readonly member: string | null
   }[]
   readonly silentMembers: readonly string[]
-  /** Always empty. The commands of 0.11.0 fail without this field, and meet it in an upgrade. */
-  readonly outdatedMembers: readonly string[]
 }
 
 export interface CallerServiceJson {

@@ -54,8 +54,3 @@ export interface DefinitionChangeJson {
   /** The JSON text of the definition. Absent if the owner no longer lists the service. */
   readonly definition?: string | undefined
 }
-
-export interface DefinitionsImpactResponse extends RiskReport {
-  /** Always empty. The units of 0.11.0 read it while their hosts wait for the upgrade. */
-  readonly preparable: readonly number[]
-}

@@ -59,7 +59,7 @@ export interface ApiResponses {
   'PUT /service/metadata': services.ServiceResponse
   'GET /service/routing': services.RoutingResponse
   'POST /service/impact': services.ImpactResponse
-  'POST /definitions/impact': risks.DefinitionsImpactResponse
+  'POST /definitions/impact': risks.RiskReport
   'POST /host/impact': risks.RiskReport
   'POST /namespace/impact': risks.RiskReport
   'PUT /service/canary': services.CanaryResponse

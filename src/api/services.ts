@@ -71,8 +71,6 @@ export interface ServiceResponse extends ServiceSummaryJson {
   readonly usesRoles: boolean
   /** True if the service or one of its clusters has a check that can read database roles. */
   readonly hasRoleCheck: boolean
-  /** Set if Nacos clients ignore the service's routing until all members are upgraded. */
-  readonly isRoutingDelayed?: true | undefined
   /** The former primaries that DNS does not return as primary, as `host:port`. */
   readonly superseded: readonly string[]
   /** The labels given to `cairn apply --owner`, each with the keys that its service file sets. */

@@ -30,7 +30,6 @@ import { restoreInstances } from './distro/restore-ephemeral.ts'
 import { watchConfigNames, watchServiceNames } from './push/fuzzy-watch-sources.ts'
 import type { FuzzyWatches } from './push/fuzzy-watches.ts'
 import { FeatureGate } from './cluster/feature-gate.ts'
-import { NO_UPGRADE, type UpgradeState } from './upgrade-state.ts'
 import { DenialAudit } from './auth/denial-audit.ts'
 import { Namespaces } from './namespaces/namespaces.ts'
 import { NamespaceAliases, type DnsAliases } from './namespaces/namespace-aliases.ts'
@@ -132,7 +131,6 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly cluster: Cluster | undefined
   /** Rejects writes that older members would ignore. Undefined for a standalone server. */
   readonly featureGate: FeatureGate | undefined
-  readonly upgrade: UpgradeState
   /**
    * Resolves once persisted state is loaded and the engine can serve clients. To serve them
    * earlier, call `registry.load.begin` first and wait for `registry.load.whenLarge`.
@@ -163,7 +161,6 @@ export function createEngine(
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })
   if (featureGate !== undefined) durable.addConsumer(featureGate)
-  const upgrade = featureGate ?? NO_UPGRADE
 
   // Health. Here and below, the callbacks refer to components that are created further down.
   const switches = new SwitchStore(durable, audit, telemetry)
@@ -186,7 +183,6 @@ export function createEngine(
       health,
       load: health.hearings.load,
       switches,
-      upgrade,
       isOwnedByPeer,
       isUnverified: (ref, imported): boolean => bridges.isUnverified(ref, imported),
       outcomeOnPeers: (ref, key) => roles.outcomeOnPeers(ref, key),
@@ -326,7 +322,6 @@ export function createEngine(
   // Client-facing components
   const copies = new ConfigImportExport(configs, namespaces, audit)
   const subscriptions = new ServiceSubscriptions(registry, clock, deliveries)
-  upgrade.onChange(() => subscriptions.pushRouted())
   const catalog = new Catalog({ registry, connections, subscriptions, clock })
   const auth = createAuth(
     ports,
@@ -484,7 +479,6 @@ export function createEngine(
     counts,
     cluster,
     featureGate,
-    upgrade,
     start,
     [Symbol.dispose]: stop,
   }

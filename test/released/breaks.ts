@@ -35,7 +35,26 @@ interface Break extends Partial<BrokenParts> {
   readonly upgradeStep: string
 }
 
-export const BREAKS: readonly Break[] = []
+export const BREAKS: readonly Break[] = [
+  {
+    upgradeStep: '| The field `outdatedMembers` of an `observation`',
+    responseFields: [
+      'GET /cairn/v1/records observation.outdatedMembers',
+      'GET /cairn/v1/service/callers observation.outdatedMembers',
+      'GET /cairn/v1/record/callers observation.outdatedMembers',
+      'GET /cairn/v1/host/lookups observation.outdatedMembers',
+    ],
+    transcript: [
+      { command: 'cairn service show web -o json', before: ',"outdatedMembers":[]', after: '' },
+      { command: 'cairn callers lab.example -o json', before: ',"outdatedMembers":[]', after: '' },
+    ],
+  },
+  {
+    upgradeStep: '| The field `preparable` of POST `/cairn/v1/definitions/impact`',
+    responseFields: ['POST /cairn/v1/definitions/impact preparable'],
+    schemas: ['DefinitionsImpactResponse'],
+  },
+]
 
 /** Lists the parts of one kind of fixture that the breaks name. */
 export function listBroken<Kind extends keyof BrokenParts>(

@@ -59,7 +59,6 @@ type UseCase =
   | 'dnsBarrier'
   | 'listClock'
   | 'failOpen'
-  | 'upgrade'
   | 'configs'
   | 'connections'
   | 'subscriptions'

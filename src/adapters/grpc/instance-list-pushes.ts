@@ -56,7 +56,7 @@ class ListSubscriber implements ServiceSubscriber {
  * one frame.
  */
 export class ListPushes {
-  readonly #deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen' | 'upgrade'>
+  readonly #deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen'>
   /**
    * The service snapshot for which `#pushes` holds encoded frames. That cache is cleared when a
    * different snapshot is pushed.
@@ -64,7 +64,7 @@ export class ListPushes {
   #service: RegistryService | undefined
   readonly #pushes = new Map<string, Push>()
 
-  constructor(deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen' | 'upgrade'>) {
+  constructor(deps: Pick<GrpcDeps, 'clock' | 'listClock' | 'failOpen'>) {
     this.#deps = deps
   }
 
@@ -92,15 +92,14 @@ export class ListPushes {
     }
     const isForBridge = isBridge(connection)
     const { agent } = connection.clientInfo
-    const { hasOlderMember } = this.#deps.upgrade
     const version = rejectsNacos3Fields(agent) ? 2 : 3
-    const flags = `${isForBridge ? 'b' : 'c'}${hasOlderMember ? 'o' : 'n'}${version}`
+    const flags = `${isForBridge ? 'b' : 'c'}${version}`
     const variant = `${flags}${filter.clustersText}`
     const cached = this.#pushes.get(variant)
     if (cached !== undefined) return cached
     const id = nextPushId()
     const { failOpen } = this.#deps
-    const reader = { isForBridge, failOpen, hasOlderMember }
+    const reader = { isForBridge, failOpen }
     const query = { ...filter, ref: service.ref, healthyOnly: false, ...reader }
     const info = adaptServiceInfo(
       encodeServiceInfo(service, query, this.#deps.listClock.now()),

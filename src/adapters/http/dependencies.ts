@@ -161,7 +161,6 @@ type UseCase =
   | 'naming'
   | 'listClock'
   | 'failOpen'
-  | 'upgrade'
   | 'returnChecks'
   | 'metadataEdits'
   | 'guardedChanges'

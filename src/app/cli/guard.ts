@@ -5,7 +5,6 @@
 import type { GuardJson } from '../../api/risks.ts'
 import type { Form } from '../remote/api-client.ts'
 import { ChangeError } from '../remote/change-error.ts'
-import { onGuardingServer } from '../remote/server-version.ts'
 import { confirm, countOf } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import type { GuardFlag } from './define-command.ts'
@@ -37,8 +36,6 @@ export interface GuardArgs {
 type RefusalReason = 'at_risk' | 'not_ready'
 
 interface GuardOptions {
-  /** True for an undrain or a rollback, which only `--safe` can refuse. */
-  readonly isWayOut?: boolean
   readonly describe?: DescribeRisk | undefined
   /** Prints the output of a refused change. The default has the JSON of most commands. */
   readonly printRefusal?: (reason: RefusalReason, report: GuardJson) => void
@@ -126,14 +123,12 @@ export class Guard {
   }
 
   #call<Response>(request: (guard: Form) => Promise<Response>): Promise<Response> {
-    const isStrict = isOn(this.#flags, 'safe')
     const form = {
       ...(this.#accepted.size > 0 && { accept: [...this.#accepted].join(',') }),
       ...(this.#acceptsAll && { acceptAll: 'true' }),
-      ...(isStrict && { safe: 'true' }),
+      ...(isOn(this.#flags, 'safe') && { safe: 'true' }),
     }
-    if (this.#options.isWayOut === true && !isStrict) return request(form)
-    return onGuardingServer(() => request(form))
+    return request(form)
   }
 
   #review(report: GuardJson): void {

@@ -9,26 +9,12 @@ import { CairnError } from '../../kernel/errors.ts'
 import { isVersionBefore } from '../../kernel/version.ts'
 import { displayUrl } from './server-url.ts'
 
-/** An earlier server makes a change without judging it. */
-const FIRST_GUARDING_RELEASE = '0.12.0'
-
-interface VersionCheck {
-  readonly needed: string
-  /** The versions that the running command has read, by server. */
-  readonly versions: Map<string, string | null>
-}
-
-const activeCheck = new AsyncLocalStorage<VersionCheck | undefined>()
+/** The versions that the running command has read, by server. */
+const knownVersions = new AsyncLocalStorage<Map<string, string | null>>()
 
 /** Runs a command, whose writes then go only to a server of the previous release or later. */
 export function withVersionCheck<T>(command: () => T): T {
-  return activeCheck.run({ needed: PREVIOUS_RELEASE, versions: new Map() }, command)
-}
-
-/** Runs the part of a command whose writes may go only to a server that guards them. */
-export function onGuardingServer<T>(part: () => T): T {
-  const check = activeCheck.getStore()
-  return activeCheck.run(check && { ...check, needed: FIRST_GUARDING_RELEASE }, part)
+  return knownVersions.run(new Map(), command)
 }
 
 /**
@@ -39,14 +25,13 @@ export async function requireRecentServer(
   server: string,
   fetchVersion: () => Promise<string | null>,
 ): Promise<void> {
-  const check = activeCheck.getStore()
-  if (check === undefined) return
-  const { needed, versions } = check
+  const versions = knownVersions.getStore()
+  if (versions === undefined) return
   const name = displayUrl(server)
   const version = versions.get(name) ?? (await fetchVersion())
   versions.set(name, version)
-  if (version === null || !isVersionBefore(version, needed)) return
-  const facts = `it runs ${version}, and this command needs ${needed} or later`
+  if (version === null || !isVersionBefore(version, PREVIOUS_RELEASE)) return
+  const facts = `it runs ${version}, and this command needs ${PREVIOUS_RELEASE} or later`
   const message = `the server is too old (${facts}); nothing was changed. Upgrade the server`
   // With this reason, a command that has a list of members goes on to the next one.
   throw new CairnError('unavailable', message, { reason: 'write_refused' })

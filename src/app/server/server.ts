@@ -380,7 +380,6 @@ function createSubsystems(
   dns.workers.updates = engine.records.updates
   saveOperatorKey(settings.server.dataDir, engine.logins.operatorKey, log)
   const pushes = (subsystems.pushes = new UdpPushes({
-    upgrade: engine.upgrade,
     subscriptions: engine.subscriptions,
     clock,
     listClock: engine.listClock,

@@ -12,7 +12,6 @@ import type { Engine } from '../../engine/engine.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { asObject, asString, parseJson } from '../../kernel/json.ts'
-import { isFormerDefault } from '../settings/former-defaults.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { BundledZone, SharedBundle } from '../settings/shared-bundle.ts'
@@ -62,7 +61,7 @@ export class SharedSettingsSource {
     this.#mayDiffer = cluster.mayDiffer
   }
 
-  digests(): Pick<MemberReport, 'settings' | 'formerDefaults' | 'zones' | 'mayDiffer'> {
+  digests(): Pick<MemberReport, 'settings' | 'zones' | 'mayDiffer'> {
     const { values, contents } = this.#running
     const settings = Object.entries({ ...values, ...contents }).map(([key, text]) => {
       return [key, createHash('sha256').update(text).digest('base64')] as const
@@ -71,10 +70,7 @@ export class SharedSettingsSource {
       digest === undefined ? [] : [[zone, digest] as const],
     )
     return {
-      settings: Object.fromEntries(settings.filter(([key]) => !isFormerDefault(key, values[key]))),
-      formerDefaults: Object.fromEntries(
-        settings.filter(([key]) => isFormerDefault(key, values[key])),
-      ),
+      settings: Object.fromEntries(settings),
       zones: Object.fromEntries(zones),
       mayDiffer: this.#mayDiffer,
     }

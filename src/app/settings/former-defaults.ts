@@ -1,7 +1,6 @@
 /**
- * The defaults of the previous release that have changed since, in their formatted form. A member
- * of that release omits such a value from its digests and bundles, even if its settings file spells
- * it out.
+ * The defaults that changed with 0.12.0, in their formatted form. The bundle in a backup of an
+ * earlier release omits such a value, even if the settings file spelled it out.
  */
 const FORMER_DEFAULTS: Readonly<Record<string, string>> = {
   'dns.forward_order': '"fastest"',

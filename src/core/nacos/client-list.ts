@@ -35,7 +35,7 @@ const COMPUTED_MARK = '@@'
 
 /** A bridge copies instances, so its list is never routed. */
 function isRouted(service: RegistryService, query: InstanceListQuery): boolean {
-  return query.isForBridge !== true && followsRouting(service, query.hasOlderMember === true)
+  return query.isForBridge !== true && followsRouting(service)
 }
 
 /** Returns true if a list has computed weights that the client would copy into its heartbeats. */

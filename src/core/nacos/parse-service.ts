@@ -113,8 +113,6 @@ export interface InstanceListQuery {
   readonly rebuildsHeartbeats?: boolean
   /** The server's `dns.fail_open`, which a routed list follows. Defaults to true. */
   readonly failOpen?: boolean
-  /** True while a member of the cluster runs the previous release. See `followsRouting`. */
-  readonly hasOlderMember?: boolean
 }
 
 const ALL_CLUSTERS: ReadonlySet<ClusterName> = new Set()

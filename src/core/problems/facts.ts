@@ -21,10 +21,10 @@ export interface MemberReport {
   readonly ca: CaState
   readonly settings: Digests
   /**
-   * The settings whose value was the default of the previous release, which `settings` omits.
-   * Undefined if the member runs that release.
+   * Only for members of 0.12.0, which list here the settings that have a default of 0.11.0. Unless
+   * every report has the property, they ignore their own list, and so would report a difference.
    */
-  readonly formerDefaults?: Digests | undefined
+  readonly formerDefaults?: Digests
   readonly zones: Digests
   readonly mayDiffer: readonly string[]
   /** Undefined if the member has no floating address. */
@@ -151,9 +151,7 @@ export function parseMemberReport(value: unknown): MemberReport {
     isCompactionRefused: json.isCompactionRefused === true,
     certificates: Object.fromEntries(certificates),
     ca: CA_STATES.find((state) => state === json.ca) ?? 'external',
-    settings: parseDigests(json.settings),
-    formerDefaults:
-      json.formerDefaults === undefined ? undefined : parseDigests(json.formerDefaults),
+    settings: { ...parseDigests(json.settings), ...parseDigests(json.formerDefaults) },
     zones: parseDigests(json.zones),
     mayDiffer: asStrings(json.mayDiffer),
     floating: parseFloatingReport(json.floating),

@@ -275,14 +275,9 @@ function findDifferenceProblems(
   servers: readonly ServerFacts[],
   kind: 'settings' | 'zones',
 ): readonly Problem[] {
-  // A member of the previous release does not say whether it sets a former default or leaves it
-  // out. Such values are therefore compared only once all members report them.
-  const comparesFormerDefaults =
-    kind === 'settings' && servers.every(({ report }) => !report || report.formerDefaults)
   const members = servers.flatMap(({ name, report }) => {
     if (report === undefined) return []
-    const digests = { ...report[kind], ...(comparesFormerDefaults && report.formerDefaults) }
-    return [{ name, digests, mayDiffer: report.mayDiffer }]
+    return [{ name, digests: report[kind], mayDiffer: report.mayDiffer }]
   })
   const code = kind === 'zones' ? 'zone_differs' : 'setting_differs'
   return findDifferences(members).map(({ subjects, reference, others }) =>

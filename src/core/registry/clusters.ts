@@ -33,7 +33,7 @@ export const CHECK_KEY = 'health.check'
 export const PENDING_KEY = 'health.pending'
 
 /** Returns true if an instance is persistent, or its metadata or its cluster's asks for checks. */
-export function asksForChecks(instance: Instance, settings: CheckSettings): boolean {
+function asksForChecks(instance: Instance, settings: CheckSettings): boolean {
   return instance.kind === 'persistent' || hasCheckKey(instance, settings, 'true')
 }
 

@@ -20,7 +20,7 @@ export function intersect(a: LogPosition, b: LogPosition): LogPosition {
 }
 
 /** Returns the number of the last change in a stream, or 0 if the stream is empty. */
-export function highestOf(position: StreamPosition): number {
+function highestOf(position: StreamPosition): number {
   return typeof position === 'number' ? position : (position.at(-1)?.[1] ?? 0)
 }
 

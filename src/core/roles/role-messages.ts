@@ -14,7 +14,6 @@ import { readEvidence, readLineage } from '../health/evidence.ts'
 import { readFailure } from '../registry/check-failures.ts'
 import { parseInstanceKey, type InstanceKey } from '../registry/ids.ts'
 import { BEFORE_LOCKOUT, type CheckedRole } from './checked-role.ts'
-import { highestOf } from './log-position.ts'
 import { readContest, type Contest } from './primary-record.ts'
 
 /** A member's latest check result of one instance. */
@@ -64,29 +63,7 @@ interface TimeBounds {
 
 /** Encodes a result, with times on the sender's clock. */
 export function encodeSharedResult({ seen, ...fields }: SharedResult): string {
-  const positions = {
-    ...encodePosition('position', seen),
-    ...encodePosition('previousPosition', seen),
-    ...encodePosition('lastWrites', seen),
-  }
-  return JSON.stringify({ ...fields, ...seen, ...positions })
-}
-
-type PositionField = 'position' | 'previousPosition' | 'lastWrites'
-
-/**
- * Encodes a position as the highest number of each stream. The streams with gaps also go into a
- * second property, such as `positionIntervals`, because a member of 0.11.0 rejects the whole
- * message if a position holds anything but numbers.
- */
-function encodePosition(field: PositionField, seen: CheckedRole): object {
-  const streams = Object.entries(seen[field] ?? {})
-  const withGaps = streams.filter(([, position]) => typeof position !== 'number')
-  if (withGaps.length === 0) return {}
-  return {
-    [field]: Object.fromEntries(streams.map(([name, position]) => [name, highestOf(position)])),
-    [`${field}Intervals`]: Object.fromEntries(withGaps),
-  }
+  return JSON.stringify({ ...fields, ...seen })
 }
 
 export function encodeRoleMessage(header: RoleHeader, results: readonly string[]): string {
@@ -161,6 +138,9 @@ function readNames(json: unknown): readonly string[] | undefined {
   return json === undefined ? undefined : asStrings(json)
 }
 
+type PositionField = 'position' | 'previousPosition' | 'lastWrites'
+
+/** A member of 0.12.0 sends the streams with gaps apart, in a property that ends in `Intervals`. */
 function readPosition(field: PositionField, json: JsonObject): LogPosition | undefined {
   if (json[field] === undefined) return undefined
   const streams = { ...asObject(json[field]), ...asObject(json[`${field}Intervals`]) }

@@ -34,12 +34,9 @@ export function nacosRoutingOf({
 /**
  * Returns true if a service's Nacos clients get a routed list. By default they do if there is
  * anything to follow, so that every other service keeps exactly the lists that Nacos would give.
- *
- * A member of the previous release does not know that default. It is off as long as the cluster
- * `hasOlderMember`, or a client's list would depend on the member that it asks.
  */
-export function followsRouting(service: RegistryService, hasOlderMember: boolean): boolean {
-  return nacosRoutingOf(service.settings) ?? (!hasOlderMember && hasRouting(service))
+export function followsRouting(service: RegistryService): boolean {
+  return nacosRoutingOf(service.settings) ?? hasRouting(service)
 }
 
 /**

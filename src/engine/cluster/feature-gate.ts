@@ -1,5 +1,4 @@
-import type { UpgradeState } from '../upgrade-state.ts'
-import { FEATURE_LEVEL, PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
+import { PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
 import { newFeaturesOf } from '../../core/registry/new-features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
@@ -23,13 +22,11 @@ interface FeatureGateDeps {
  * Each member stores the feature levels of the members that it is connected to. The level of a
  * member that is down is therefore still known after the others have restarted.
  */
-export class FeatureGate implements EntryConsumer<EntryChange>, UpgradeState, Disposable {
+export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
   readonly prefix = 'features/'
   readonly #deps: FeatureGateDeps
   /** The stored levels, by store key. */
   readonly #stored = new Map<string, number>()
-  readonly #listeners: (() => void)[] = []
-  #hasOlderMember = false
   #timer: Disposable | undefined
   #isWriting = false
 
@@ -42,18 +39,7 @@ export class FeatureGate implements EntryConsumer<EntryChange>, UpgradeState, Di
    * any entry as an upgraded one that may stay open.
    */
   start(): void {
-    this.#timer = this.#deps.clock.every(RECORD_MS, () => {
-      this.#reviewLevels()
-      void this.#record()
-    })
-  }
-
-  get hasOlderMember(): boolean {
-    return this.#hasOlderMember
-  }
-
-  onChange(listener: () => void): void {
-    this.#listeners.push(listener)
+    this.#timer = this.#deps.clock.every(RECORD_MS, () => void this.#record())
   }
 
   [Symbol.dispose](): void {
@@ -69,7 +55,6 @@ export class FeatureGate implements EntryConsumer<EntryChange>, UpgradeState, Di
       if (value === undefined) this.#stored.delete(key)
       else this.#stored.set(key, Number(value) || 0)
     }
-    this.#reviewLevels()
   }
 
   /** Throws `conflict`, naming the member, if a change needs a version that a member may lack. */
@@ -89,15 +74,6 @@ export class FeatureGate implements EntryConsumer<EntryChange>, UpgradeState, Di
     const obstacles = others.flatMap((name) => this.#obstacle(name, level) ?? [])
     if (obstacles.length === 0) return
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
-  }
-
-  #reviewLevels(): void {
-    const isOlder = (name: MemberName): boolean =>
-      this.#knownLevelsOf(name).some((level) => level < FEATURE_LEVEL)
-    const hasOlderMember = this.#deps.features.others.some(isOlder)
-    if (hasOlderMember === this.#hasOlderMember) return
-    this.#hasOlderMember = hasOlderMember
-    for (const listener of this.#listeners) listener()
   }
 
   /** Returns the level that a member has announced, and its stored one if it is not connected. */

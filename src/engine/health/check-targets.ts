@@ -1,5 +1,3 @@
-import { asksForChecks } from '../../core/registry/clusters.ts'
-import type { UpgradeState } from '../upgrade-state.ts'
 import { parseIpAddress } from '../../kernel/address.ts'
 import { CheckLog } from '../../core/health/check-log.ts'
 import { healthCheckOf, isSameCheck, type ProbeResult } from '../../core/health/check.ts'
@@ -14,7 +12,6 @@ import {
   serviceId,
   DEFAULT_SETTINGS,
   findService,
-  servicesOf,
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
@@ -76,7 +73,6 @@ export type UnverifiedPredicate = (ref: ServiceRef, imported: Instance) => boole
 interface TargetOptions {
   readonly isEnabled: boolean
   readonly isUnverified: UnverifiedPredicate
-  readonly upgrade: UpgradeState
 }
 
 /**
@@ -86,7 +82,6 @@ export class CheckTargets {
   readonly #registry: Registry
   readonly #isEnabled: boolean
   readonly #isUnverified: UnverifiedPredicate
-  readonly #upgrade: UpgradeState
   readonly #onAdded: (target: ProbeTarget, isChanged: boolean) => void
   readonly #targets = new Map<string, ProbeTarget>()
   readonly #released: InstanceRef[] = []
@@ -98,15 +93,13 @@ export class CheckTargets {
    */
   constructor(
     registry: Registry,
-    { isEnabled, isUnverified, upgrade }: TargetOptions,
+    { isEnabled, isUnverified }: TargetOptions,
     onAdded: (target: ProbeTarget, isChanged: boolean) => void,
   ) {
     this.#registry = registry
     this.#isEnabled = isEnabled
     this.#isUnverified = isUnverified
-    this.#upgrade = upgrade
     this.#onAdded = onAdded
-    upgrade.onChange(() => this.#syncCheckedServices())
     registry.onCommit((changes) => {
       for (const change of changes) this.#onChange(change)
     })
@@ -190,14 +183,6 @@ export class CheckTargets {
     }
   }
 
-  #syncCheckedServices(): void {
-    for (const namespace of this.#registry.snapshot.namespaces.values()) {
-      for (const { ref, settings } of servicesOf(namespace)) {
-        if (settings.check !== undefined || settings.clusters.size > 0) this.refresh(ref)
-      }
-    }
-  }
-
   #syncService(ref: ServiceRef, cause: SyncCause): void {
     const service = findService(this.#registry.snapshot, ref)
     for (const instance of service?.instances.list ?? []) {
@@ -214,11 +199,7 @@ export class CheckTargets {
     const { key, kind, down, healthy: isHealthy } = instance
     const settings = findService(this.#registry.snapshot, ref)?.settings ?? DEFAULT_SETTINGS
     const isUnverified = instance.copiedFrom !== undefined && this.#isUnverified(ref, instance)
-    // An older member checks no instance that has not asked for it, and would undo a failure.
-    const awaitsUpgrade =
-      this.#upgrade.hasOlderMember && !isUnverified && !asksForChecks(instance, settings)
-    const isChecked = this.#isEnabled && !awaitsUpgrade
-    const check = isChecked ? healthCheckOf(instance, settings, isUnverified) : undefined
+    const check = this.#isEnabled ? healthCheckOf(instance, settings, isUnverified) : undefined
     if (check === undefined) {
       this.#remove(ref, key)
       // A verified import gets its health from its remote registry.

@@ -15,7 +15,6 @@ import type { Instance } from '../../core/registry/instance.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import { isInService } from '../../core/routing/impact.ts'
 import type { EnginePorts } from '../ports.ts'
-import type { UpgradeState } from '../upgrade-state.ts'
 import { CheckGaps } from './check-gaps.ts'
 import type { CheckLateness } from './check-lateness.ts'
 import { CheckCounts, type CheckDelayHistogram } from './check-metrics.ts'
@@ -44,7 +43,6 @@ interface ClusterMembership {
 interface ProbeDriverDeps
   extends ResultPorts, Pick<EnginePorts, 'rng' | 'prober' | 'telemetry' | 'peers'> {
   readonly switches: SwitchStore
-  readonly upgrade: UpgradeState
   /** Returns true if another member checks the service's instances. */
   readonly isOwnedByPeer: (ref: ServiceRef) => boolean
   /** Selects the imported instances that are checked locally, instead of by their registry. */
@@ -90,8 +88,8 @@ export class ProbeDriver implements Disposable {
   ) {
     const { checks: options, keepWhenIsolated } = health
     this.#deps = deps
-    const { registry, clock, isUnverified, upgrade } = deps
-    const targetOptions = { isEnabled: options.isEnabled, isUnverified, upgrade }
+    const { registry, clock, isUnverified } = deps
+    const targetOptions = { isEnabled: options.isEnabled, isUnverified }
     this.#targets = new CheckTargets(registry, targetOptions, (target, isChanged) =>
       this.#runner.add(target, isChanged),
     )
@@ -125,7 +123,6 @@ export class ProbeDriver implements Disposable {
     const { cutOff, gaps } = this
     this.#results = new CheckResults({ ...shared, runner: this.#runner, cutOff, gaps })
     registry.onCommit(() => this.#runner.arm())
-    upgrade.onChange(() => this.#runner.arm())
   }
 
   /** Starts to exchange second opinions with the other members. */

@@ -310,13 +310,6 @@ export class ServiceSubscriptions {
     return all?.some(({ client, isPolled }) => !isPolled && client.app !== BRIDGE_APP_NAME) === true
   }
 
-  /** Pushes the lists that depend on whether Nacos clients follow routing by default. */
-  pushRouted(): void {
-    for (const { ref } of this.#byService.values()) {
-      if (this.#hasRouting(ref)) this.#onChange(ref)
-    }
-  }
-
   /** Subscriptions by client id. Clients without subscriptions are omitted. */
   get clients(): ReadonlyMap<string, ReadonlySet<ClientSubscription>> {
     return this.#byClient

@@ -172,6 +172,7 @@ export class ClusterHealthMonitor {
       faults: [...readLocalFaults(this.#deps, socketError), ...this.#upstreamFaults],
       lostPeers: this.#lostPeers(),
       ...cluster.digests(),
+      formerDefaults: {},
     }
   }
 }

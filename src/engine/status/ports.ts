@@ -106,7 +106,7 @@ interface ClusterPort {
   readCaState(): MemberReport['ca'] | undefined
   /** Returns the path of etcd.yaml if that file lacks a key that this member needs. */
   findOutdatedEtcdFile(): string | undefined
-  digests(): Pick<MemberReport, 'settings' | 'formerDefaults' | 'zones' | 'mayDiffer'>
+  digests(): Pick<MemberReport, 'settings' | 'zones' | 'mayDiffer'>
   /** Returns undefined without a floating address, and while its supervisor may still connect. */
   floatingAddress(): FloatingReport | undefined
 }

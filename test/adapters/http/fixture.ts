@@ -184,7 +184,6 @@ export class HttpFixture implements AsyncDisposable {
     this.admission =
       overrides.admission ?? new HttpAdmission(DEFAULT_ADMISSION_LIMITS, realTurns(), stalls)
     this.pushes = new UdpPushes({
-      upgrade: this.member.upgrade,
       subscriptions: this.member.subscriptions,
       listClock: this.member.listClock,
       clock: this.clock,
@@ -279,7 +278,6 @@ export class HttpFixture implements AsyncDisposable {
     return {
       naming: this.member.naming,
       failOpen: this.member.failOpen,
-      upgrade: this.member.upgrade,
       returnChecks: this.member.returnChecks,
       listClock: this.member.listClock,
       probes: this.member.probes,

@@ -120,7 +120,6 @@ describe('a routed list', () => {
     expect(list(dns)).toBe(expected)
     expect(list(dns, { isForBridge: true })).toBe('1*0.5 2*2')
     expect(list(serve(fleet, rules))).toBe(expected)
-    expect(list(serve(fleet, rules), { hasOlderMember: true })).toBe('1*0.5 2*2')
   })
 
   test.each([

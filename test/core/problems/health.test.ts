@@ -246,21 +246,6 @@ test.each<[string, Changes, string, readonly string[]]>([
     ['setting_differs b,c'],
   ],
   [
-    'a former default on the only upgraded member',
-    { a: { report: { formerDefaults: { 'dns.forward_order': '1' } } } },
-    'healthy 1',
-    [],
-  ],
-  [
-    'a former default on one of three upgraded members',
-    {
-      ...everyone({ report: { formerDefaults: {} } }),
-      a: { report: { formerDefaults: { 'dns.forward_order': '1' } } },
-    },
-    'degraded 1',
-    ['setting_differs b,c'],
-  ],
-  [
     'a zone on one member',
     { c: { report: { zones: { 'a.test.': '1' } } } },
     'degraded 1',
@@ -392,4 +377,9 @@ test.each([
     toleratedFailures,
     problems: [{ code: 'check_overruled', members }],
   })
+})
+
+test('the settings of a member of 0.12.0 include those that it lists apart', () => {
+  const sent = { settings: { 'dns.ttl': '1' }, formerDefaults: { 'dns.forward_order': '2' } }
+  expect(parseMemberReport(sent).settings).toEqual({ 'dns.ttl': '1', 'dns.forward_order': '2' })
 })

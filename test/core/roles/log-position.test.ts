@@ -36,16 +36,16 @@ test.each([
   expect(isBeyond(parse(a), parse(b))).toBe(expected)
 })
 
-test('members exchange gaps, beside the plain numbers that 0.11.0 requires', () => {
-  const position = parse('a:1-43:1000001,b:1-5')
-  const positions = { position, previousPosition: parse('a:1-42:1000001'), lastWrites: position }
+const WITH_GAPS = parse('a:1-43:1000001,b:1-5')
+
+test.each([
+  ['this version', { position: WITH_GAPS }],
+  ['0.12.0', { position: { a: 1_000_001, b: 5 }, positionIntervals: { a: WITH_GAPS['a'] } }],
+])('a member reads the gaps that a member of %s sends', (_, properties) => {
   const times = { startedAt: 1, since: 1, expiresAt: 9 }
-  const seen = { role: 'primary', hasFailed: false, ...times, ...positions } as const
+  const seen = { role: 'primary', hasFailed: false, ...times, ...properties } as const
   const text = encodeSharedResult({ service: 's', key: instance(1).key, isHealthy: true, seen })
-  const highest = { a: 1_000_001, b: 5 }
-  const numbers = { position: highest, previousPosition: { a: 1_000_001 }, lastWrites: highest }
-  expect(JSON.parse(text)).toMatchObject(numbers)
   const header = { boot: 1, sequence: 1, now: 1, digest: 0, recipient: 0, sentAt: 1, barrierAt: 1 }
   const { results } = decodeRoleMessage(encodeRoleMessage(header, [text]), 1)
-  expect(results[0]?.seen).toMatchObject(positions)
+  expect(results[0]?.seen?.position).toEqual(WITH_GAPS)
 })

@@ -109,11 +109,6 @@ export const TRIALS: readonly Trial[] = [
     ],
   },
   {
-    name: 'member-files',
-    isOnHost: true,
-    command: ({ next, old }) => ['cluster/member-files.ts', next.installed, old.installed],
-  },
-  {
     name: 'restart',
     command: ({ next, old, tree }) => ['cluster/restart.ts', next.deb, old.deb, tree()],
   },

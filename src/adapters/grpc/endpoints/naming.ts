@@ -116,15 +116,11 @@ function listResponse(
   return shareList([start, hosts, `${adaptServiceInfo(after, agent)}}`])
 }
 
-function query({ naming, subscriptions, listClock, failOpen, upgrade }: GrpcDeps): AnyGrpcEndpoint {
+function query({ naming, subscriptions, listClock, failOpen }: GrpcDeps): AnyGrpcEndpoint {
   return grpcEndpoint({
     type: 'ServiceQueryRequest',
     response: 'QueryServiceResponse',
-    parse: ({ body }) => ({
-      ...parseServiceQueryRequest(body),
-      failOpen,
-      hasOlderMember: upgrade.hasOlderMember,
-    }),
+    parse: ({ body }) => ({ ...parseServiceQueryRequest(body), failOpen }),
     access: reads,
     handle(request, grant, connection) {
       const info = encodeQueriedServiceInfo(naming.discover(grant), request, listClock.now())
@@ -137,7 +133,7 @@ function query({ naming, subscriptions, listClock, failOpen, upgrade }: GrpcDeps
 
 /** Endpoint for subscriptions. A second subscription to the same service replaces the first. */
 function subscribe(
-  { naming, subscriptions, listClock, failOpen, upgrade }: GrpcDeps,
+  { naming, subscriptions, listClock, failOpen }: GrpcDeps,
   lists: ListPushes,
 ): AnyGrpcEndpoint {
   return grpcEndpoint({
@@ -154,8 +150,7 @@ function subscribe(
         isSubscribe ? subscriptions.resubscribe(grant, subscriber, previous) : undefined,
       )
       if (isSubscribe) connection.retainGrant(grant)
-      const { hasOlderMember } = upgrade
-      const variant = { ...request, isForBridge: isBridge(connection), failOpen, hasOlderMember }
+      const variant = { ...request, isForBridge: isBridge(connection), failOpen }
       const info = encodeServiceInfoParts(naming.find(grant), variant, listClock.now())
       return listResponse(',"message":"success"', info, connection.clientInfo.agent)
     },

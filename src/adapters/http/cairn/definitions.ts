@@ -143,7 +143,7 @@ function impactEndpoint(deps: HttpDeps): AnyEndpoint {
       const targets = await toTargets(deps, grant, Array.isArray(parsed) && items, options)
       const change = deps.guardedChanges.ofDefinitions<typeof grant.action>(targets, true)
       const report = await deps.releases.preview(grant, change, begin('other'))
-      return jsonReply({ ...risksToJson(report), preparable: [] })
+      return jsonReply(risksToJson(report))
     },
   })
 }

@@ -7,7 +7,7 @@ import {
 } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
-import { OWNER_KEY, parseOwner } from '../../../core/registry/owners.ts'
+import { parseOwner } from '../../../core/registry/owners.ts'
 import type { AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
@@ -21,7 +21,6 @@ import { isoDate, jsonReply } from './json-replies.ts'
 import { hasSameDrains, type DrainRequest } from '../../../core/registry/drain-reasons.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
 import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
-import { parseOptional } from './records.ts'
 import { disable, undrain } from '../../../core/routing/impact.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
@@ -46,9 +45,7 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
     parse: (http) => ({
       ...parseDrainRequest(http.params),
       needsReplacement: booleanParam(http.params, 'ifReplaced', false),
-      isByOwnUnit: parseOptional(http.params, 'ownUnit', () =>
-        booleanParam(http.params, 'ownUnit', false),
-      ),
+      isByOwnUnit: booleanParam(http.params, 'ownUnit', false),
       begin: parseGuard(http),
     }),
     access: writesService,
@@ -62,10 +59,9 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
         const identity = instanceIdentityToJson(address.ref, select(naming.find(grant))[0])
         return jsonReply({ ...identity, drain: 'kept', changed: false, replacement: outcome })
       }
-      const isWayOut = isByOwnUnit ?? hasUnitLabel(naming.find(grant), address)
       const result = await guardedChanges.editService(
         grant,
-        begin(isWayOut ? 'way_out' : 'drain_instance'),
+        begin(isByOwnUnit ? 'way_out' : 'drain_instance'),
         {
           addresses: [address],
           intend(service) {
@@ -78,16 +74,6 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
       return jsonReply({ ...result.outcome, ...guardToJson(deps, grant, result) })
     },
   })
-}
-
-/**
- * Returns true if a drain has the label of the unit that has registered the instance, which is the
- * instance's address followed by the unit's name. The units of 0.11.0 send no `ownUnit`.
- */
-function hasUnitLabel(service: RegistryService | undefined, address: DrainParams): boolean {
-  const { owner = '', ip } = address
-  const instances = service?.instances.atAddress(address) ?? []
-  return owner.startsWith(`${ip}/`) && instances.some((it) => it.metadata.get(OWNER_KEY) === owner)
 }
 
 async function drain(

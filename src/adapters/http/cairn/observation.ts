@@ -22,7 +22,6 @@ export function observationToJson(observation: Observation): ObservationJson {
       return { from: isoDate(from), to: isoDate(to), member }
     }),
     silentMembers: observation.silent,
-    outdatedMembers: [],
   })
 }
 

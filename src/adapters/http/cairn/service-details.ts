@@ -30,7 +30,6 @@ import {
   withIsoSince,
 } from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
-import { followsRouting } from '../../../core/routing/routed-list.ts'
 import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
 import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
 import { exactly } from './exact-fields.ts'
@@ -63,9 +62,6 @@ async function serviceReply(
   const { ref, settings } = view.service
   // Expired overrides stay stored until the next one is set.
   const overrides = settings.overrides?.filter(({ until }) => until > now) ?? []
-  const isRoutingDelayed =
-    followsRouting(view.service, false) &&
-    !followsRouting(view.service, deps.upgrade.hasOlderMember)
   const head: Omit<ServiceResponse, 'instances'> = {
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
@@ -73,7 +69,6 @@ async function serviceReply(
     protectThreshold: settings.protectThreshold,
     usesRoles: usesRoles(settings),
     hasRoleCheck: hasRoleCheck(settings),
-    isRoutingDelayed: isRoutingDelayed || undefined,
     superseded: deps.roles.records.find(ref)?.record.superseded ?? [],
     owners: ownersOf(settings),
     names: [...dnsNamesOf(view, `${view.row.dns}.${zone}`), ...extraNamesOf(view, zone, deps)],

@@ -38,7 +38,6 @@ export function instanceListEndpoint(
         isForScript: listener === undefined && isFromScript(request),
         rebuildsHeartbeats: api === NAMING_V1 && rebuildsHeartbeats(request.agent),
         failOpen,
-        hasOlderMember: deps.upgrade.hasOlderMember,
       }
       return { ref: query.ref, query, listener }
     },
@@ -77,7 +76,7 @@ function pushTargetOf({ params, address, agent }: ApiRequest): NamingClient | un
 
 /** Returns the v3 endpoint that lists instances as an array. */
 export function instanceListEndpointV3(
-  { naming, failOpen, upgrade }: HttpDeps,
+  { naming, failOpen }: HttpDeps,
   caller: 'client' | 'operator',
 ): AnyEndpoint {
   return endpoint({
@@ -86,7 +85,6 @@ export function instanceListEndpointV3(
       ...parseListQuery(request.params, 'clusterName'),
       isForScript: isFromScript(request),
       failOpen,
-      hasOlderMember: upgrade.hasOlderMember,
     }),
     access: readsService,
     handle(query, grant) {

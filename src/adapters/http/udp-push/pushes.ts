@@ -1,4 +1,3 @@
-import type { UpgradeState } from '../../../engine/upgrade-state.ts'
 import type { InstanceListQuery } from '../../../core/nacos/parse-service.ts'
 import { probePacket } from '../../../core/nacos/push-packet.ts'
 import type { NamingClient } from '../../../core/registry/clients.ts'
@@ -23,7 +22,6 @@ interface PushLimits {
 }
 
 export interface UdpPushDeps {
-  readonly upgrade: Pick<UpgradeState, 'hasOlderMember'>
   readonly subscriptions: ServiceSubscriptions
   readonly clock: EngineClock
   readonly listClock: ListClock
@@ -191,8 +189,7 @@ export class UdpPushes implements Disposable {
       return
     }
     watch.hasPolled = false
-    const { hasOlderMember } = this.#deps.upgrade
-    const packet = await this.#packets.packetFor(service, { ...watch.query, hasOlderMember })
+    const packet = await this.#packets.packetFor(service, watch.query)
     watch.isTooLong = packet === undefined
     if (packet === undefined) {
       this.missed.long++

@@ -4,7 +4,6 @@ import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
-import { onGuardingServer } from '../../remote/server-version.ts'
 import { readSavedServices } from '../backup/contents.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
@@ -52,9 +51,7 @@ async function fetchDefinitions(
     while (left.length > 0) {
       const names = left.slice(0, BATCH).map(({ group, service }) => `${group}@@${service}`)
       const form = { namespaceId, owner, services: JSON.stringify(names) }
-      const { definitions } = await onGuardingServer(() =>
-        callRoute(url, 'POST /definitions/export', form),
-      )
+      const { definitions } = await callRoute(url, 'POST /definitions/export', form)
       if (definitions.length === 0) throw new CairnError('unavailable', 'the export is incomplete')
       for (const [i, row] of left.splice(0, definitions.length).entries()) {
         // A service may have been removed after it was listed.

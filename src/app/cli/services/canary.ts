@@ -6,7 +6,6 @@ import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
-import { warnOfDelayedRouting } from './delayed-routing.ts'
 
 const OUTAGES: ReadonlySet<string> = new Set([
   'no_healthy_instance',
@@ -21,8 +20,8 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   const service = await resolveService(args, context)
   const params = serviceParams(service)
   const form = { ...params, decision: action, selector }
-  const response = await new Guard(args, context, { isWayOut: action === 'rollback' }).send(
-    (guard) => callRoute(context.url, 'PUT /service/canary', { ...form, ...guard }),
+  const response = await new Guard(args, context).send((guard) =>
+    callRoute(context.url, 'PUT /service/canary', { ...form, ...guard }),
   )
   const risks = toRiskFields(response)
   const { split, previous, changed, owners } = response
@@ -39,7 +38,6 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
     context.writeStderr(`wait for DNS caches and proxies, and then stop ${version}\n`)
     if (owners.length === 0)
       context.writeStderr('afterwards, remove the split with cairn canary finish\n')
-    await warnOfDelayedRouting(params, context)
   }
   if (owners.length > 0) {
     const advice = 'cairn apply keeps this decision until that split changes'

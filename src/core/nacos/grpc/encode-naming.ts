@@ -55,8 +55,7 @@ export function encodeQueriedServiceInfo(
   at: Millis,
 ): ListParts {
   const isFiltered = query.healthyOnly || query.clustersText !== '' || query.isForBridge === true
-  if (service === undefined || isFiltered || query.hasOlderMember === true)
-    return encodeServiceInfoParts(service, query, at)
+  if (service === undefined || isFiltered) return encodeServiceInfoParts(service, query, at)
   return stampList(
     memoizeShortList(service, () => cachedList(service, query)),
     at,

@@ -24,20 +24,15 @@ test('a member waits for the others, and a witness has no server', () => {
   expect(downPeers(members, ['127.0.0.1', '10.0.0.2'])).toEqual([])
 })
 
-test.each([
-  ['Booleans', [false, true]],
-  ['the texts of 0.11.0', ['false', 'true']],
-])(
-  'a member is restarted only when the others have settled, by %s',
-  async (_, replies: unknown[]) => {
-    const row = { name: 'a', address: '10.0.0.1', server: 'UP' }
-    const next = job('10.0.0.2', () => JSON.stringify([{ ...row, isSettled: replies.shift() }]))
-    const lines: string[] = []
-    expect(await awaitPeers(next, (line) => void lines.push(line))).toBeUndefined()
-    expect(replies).toEqual([])
-    expect(lines).toEqual(['10.0.0.2: waiting until the cluster has settled\n'])
-  },
-)
+test('a member is restarted only when the others have settled', async () => {
+  const replies = [false, true]
+  const row = { name: 'a', address: '10.0.0.1', server: 'UP' }
+  const next = job('10.0.0.2', () => JSON.stringify([{ ...row, isSettled: replies.shift() }]))
+  const lines: string[] = []
+  expect(await awaitPeers(next, (line) => void lines.push(line))).toBeUndefined()
+  expect(replies).toEqual([])
+  expect(lines).toEqual(['10.0.0.2: waiting until the cluster has settled\n'])
+})
 
 test.each([
   ['0.11.0', 'UP', true],

@@ -112,7 +112,7 @@ beforeAll(() => {
   fixture = new DnsFixture({
     bytes: 1 << 27,
     table: { locality: 'prefer' },
-    responder: { localities, localNets: [0x0a01, 0x0a02] },
+    responder: { localities, askers: { localNets: [0x0a01, 0x0a02], nameServers: [] } },
   })
   for (const [name, make] of Object.entries(SERVICES)) fixture.putState(ref(name), make(), 0)
 })

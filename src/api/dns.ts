@@ -5,6 +5,7 @@ import type { UpstreamFailure } from '../core/dns/forward/upstream-failure.ts'
 import type { InstanceCause, InstanceReason, NoCnameCause } from '../core/routing/reasons.ts'
 import type { ExpiryRule } from '../core/health/expiry-rule.ts'
 import type { AnswerSource } from '../core/dns/explain/answer-source.ts'
+import type { SpareOutcome } from '../core/dns/selection/spare-outcome.ts'
 
 export interface DnsExplainResponse {
   readonly name: string
@@ -99,6 +100,11 @@ export interface DnsExplainResponse {
           | 'up_to_8'
           | 'cname'
           | undefined
+        /**
+         * Present if one address was drawn by weight. Tells whether the answer also has a spare
+         * address, or why it has none.
+         */
+        readonly spare?: SpareOutcome | undefined
         /**
          * Where the returned instances are, relative to the Nacos cluster that is nearest to the
          * client.

@@ -130,9 +130,9 @@ export interface KeptSocket {
   readonly port: number
 }
 
-/** The settings of a DNS worker that follow the host's addresses. */
+/** The settings of a DNS worker that follow the host's addresses and name servers. */
 export type ClientNetworks = Pick<WorkerForwardSettings, 'allow'> &
-  Pick<ResponderSettings, 'localNets'>
+  Pick<ResponderSettings, 'askers'>
 
 /** Messages from the main thread to a DNS worker. */
 export type ToWorker =

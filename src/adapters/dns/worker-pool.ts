@@ -217,7 +217,7 @@ export class DnsWorkerPool {
   /** Sets the networks that depend on the host's addresses, also for replacement workers. */
   setNetworks(networks: ClientNetworks): void {
     const forward = { ...this.#shared.forward, allow: networks.allow }
-    const responder = { ...this.#shared.responder, localNets: networks.localNets }
+    const responder = { ...this.#shared.responder, askers: networks.askers }
     this.#shared = { ...this.#shared, forward, responder }
     this.#sendAll({ kind: 'networks', networks })
   }

@@ -42,6 +42,7 @@ import { WorkerForwarding } from './forward/forwarding.ts'
 import { TCP_OUTPUT_BYTES, type DnsTcpDeps } from './tcp-deps.ts'
 import { DnsTcpServer } from './tcp.ts'
 import type { TlsIdentity } from '../tls/server-options.ts'
+import type { KnownAskers } from '../../core/dns/selection/asker.ts'
 import { AnswerCounters } from './answer-counters.ts'
 import { TransferProxy } from './transfer/transfer-proxy.ts'
 import { BatchUdpServer } from './udp-batch/batch-server.ts'
@@ -104,8 +105,8 @@ class DnsWorker {
   readonly updates: UpdateGate
   readonly #createForwardHandler: () => ForwardStatusHandler
   #forwardHandler: ForwardStatusHandler | undefined
-  /** Changed in place, because every responder holds this array. */
-  readonly #localNets: number[]
+  /** Changed in place, because every responder holds this object. */
+  readonly #askers: KnownAskers
   /** Changed in place, for the same reason. */
   readonly visibility: Visibility
   readonly #callers: LookupQueue | undefined
@@ -121,10 +122,10 @@ class DnsWorker {
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
     const forwardedDomains = this.#forwardedDomains
     forwardedDomains.set(data.forward.routing.domains)
-    const localNets = (this.#localNets = [...data.responder.localNets])
+    this.#askers = data.responder.askers
     const counters = (this.#counters = new AnswerCounters(new Float64Array(data.counters)))
     const updates = (this.updates = openUpdateGate(data, counters))
-    const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains, localNets }
+    const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains }
     const callers = (this.#callers = data.callers && new LookupQueue(data.callers, data.worker))
     const visibility = (this.visibility = data.responder.visibility ?? { views: [] })
     const live = { nameAliases: this.aliases, visibility, onServiceWithheld: reportWithheld }
@@ -323,9 +324,9 @@ class DnsWorker {
     this.#forwarding.setRouting(routing)
   }
 
-  setNetworks({ allow, localNets }: ClientNetworks): void {
+  setNetworks({ allow, askers }: ClientNetworks): void {
     this.#forwarding.setAllowed(allow)
-    this.#localNets.splice(0, Infinity, ...localNets)
+    Object.assign(this.#askers, askers)
   }
 
   /** Sets the certificate for new connections. */

@@ -181,7 +181,7 @@ export class DnsSubsystem {
     const live = {
       nameAliases: this.#aliases,
       forwardedDomains: this.forwarding.domains,
-      localNets: this.#follower.localNets,
+      askers: this.#follower.askers,
       visibility: this.visibility.current,
       rateExempt: new AddressSet(exempt),
     }
@@ -256,6 +256,7 @@ export class DnsSubsystem {
    * table has no free space, the previous list remains.
    */
   publishMembers(members: readonly DnsMember[]): void {
+    this.#follower.setMembers(members.map(({ host }) => host))
     try {
       this.#table.setMembers(members)
     } catch (error) {
@@ -277,9 +278,9 @@ export class DnsSubsystem {
 
   /** Reloads the host's addresses, upstream servers, views, certificates, secrets and log. */
   reload(settings: Settings): void {
+    this.forwarding.reload(settings.dns)
     this.#follower.reload(settings)
     this.visibility.reload(settings)
-    this.forwarding.reload(settings.dns)
     this.#tls?.reload()
     this.workers.setLogSample(settings.log.dnsSample)
     this.workers.setSecrets(this.#secrets.rotate(settings))

@@ -125,10 +125,7 @@ export class ServiceView {
   ): Omit<ServiceAnswer, 'isLocalOnly'> {
     const healthy = listHealthyAnswer(service, extraName, isSelected)
     const { v4, v6 } = mergeByAddress(healthy, usesMetadataIPv6(service.settings))
-    const addressTypes = [
-      ...(v4.hosts.length > 0 ? [TYPE.A] : []),
-      ...(v6.hosts.length > 0 ? [TYPE.AAAA] : []),
-    ]
+    const addressTypes = [...(v4.length > 0 ? [TYPE.A] : []), ...(v6.length > 0 ? [TYPE.AAAA] : [])]
     const hosts = healthy.map(({ ip }) => hostTargetOf(ip))
     const isOwn = (host: string): boolean =>
       host.endsWith(`.${apex}`) &&

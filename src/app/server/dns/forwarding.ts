@@ -4,6 +4,7 @@ import type { ForwardRouting } from '../../../adapters/dns/forward/worker-settin
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import type { ForwardingResponse } from '../../../api/dns.ts'
 import { ForwardedDomains } from '../../../core/dns/forward/forwarded-domains.ts'
+import type { UpstreamAddress } from '../../../core/dns/forward/upstream-address.ts'
 import type { EngineClock, Telemetry } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { findShadowedRules } from '../../settings/forward-warnings.ts'
@@ -49,9 +50,13 @@ export class DnsForwarding implements Disposable {
     return this.#routing?.routes.map(({ suffix }) => suffix) ?? []
   }
 
+  /** The upstream servers of all routes. A server can appear several times. */
+  get servers(): readonly UpstreamAddress[] {
+    return this.#routing?.routes.flatMap((route) => route.servers) ?? []
+  }
+
   get upstreams(): readonly string[] {
-    const servers = this.#routing?.routes.flatMap((route) => route.servers) ?? []
-    return [...new Set(servers.map(({ address, port }) => formatAddress(address, port)))]
+    return [...new Set(this.servers.map(({ address, port }) => formatAddress(address, port)))]
   }
 
   reload(settings: Settings['dns']): void {

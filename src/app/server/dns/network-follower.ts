@@ -1,14 +1,18 @@
+import { isDeepStrictEqual } from 'node:util'
+import { readHostNameServers } from '../../../adapters/dns/forward/resolv-conf.ts'
 import type { HostNetwork } from '../../../adapters/dns/host-network.ts'
 import { attachedNets, localNets } from '../../../adapters/dns/local-addresses.ts'
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import type { ZoneTable } from '../../../core/dns/compile/zone-table.ts'
 import { INTERNAL_NETWORKS } from '../../../core/dns/message/private-networks.ts'
+import type { KnownAskers } from '../../../core/dns/selection/asker.ts'
 import type { EngineClock } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { Settings } from '../../settings/settings.ts'
 import { listAllowedNetworks } from './forward-settings.ts'
 import type { DnsForwarding } from './forwarding.ts'
+import { listOtherNameServers } from './other-name-servers.ts'
 import { listNameServers } from './settings.ts'
 import type { DnsVisibility } from './visibility.ts'
 
@@ -17,20 +21,21 @@ const POLL_MS = millis(5_000)
 interface NetworkFollowerDeps {
   readonly network: HostNetwork
   readonly workers: Pick<DnsWorkerPool, 'setNetworks' | 'updateListeners'>
-  readonly forwarding: Pick<DnsForwarding, 'setAttached'>
+  readonly forwarding: Pick<DnsForwarding, 'setAttached' | 'servers'>
   readonly visibility: Pick<DnsVisibility, 'setNearby'>
   readonly table: Pick<ZoneTable, 'setNameServers'>
   readonly clock: Pick<EngineClock, 'every'>
 }
 
-/** Keeps everything in DNS that depends on the host's addresses up to date. */
+/** Keeps everything in DNS that depends on the host's addresses and name servers up to date. */
 export class NetworkFollower implements Disposable {
-  /** The workers' `localNets` for the explainer. The array is changed in place. */
-  readonly localNets: number[] = []
+  /** What the workers know of their askers, for the explainer. It is changed in place. */
+  readonly askers: KnownAskers = { localNets: [], nameServers: [] }
   #settings: Settings
   readonly #deps: NetworkFollowerDeps
   #poll: Disposable | undefined
   #isPublished = false
+  #members: readonly string[] = []
 
   constructor(settings: Settings, deps: NetworkFollowerDeps) {
     this.#settings = settings
@@ -48,9 +53,17 @@ export class NetworkFollower implements Disposable {
     this.update()
   }
 
+  /** Sets the hosts of the cluster's members. */
+  setMembers(hosts: readonly string[]): void {
+    this.#members = hosts
+    if (this.#isPublished && this.#refreshAskers()) this.#isPublished = this.#publish()
+  }
+
   update(): void {
     const { network, workers } = this.#deps
-    if (network.refresh() || !this.#isPublished) this.#isPublished = this.#publish()
+    const hasNewAddresses = network.refresh()
+    const hasNewAskers = this.#refreshAskers()
+    if (hasNewAddresses || hasNewAskers || !this.#isPublished) this.#isPublished = this.#publish()
     void workers.updateListeners()
   }
 
@@ -58,12 +71,25 @@ export class NetworkFollower implements Disposable {
     this.#poll?.[Symbol.dispose]()
   }
 
+  /** Returns true if `askers` has changed. */
+  #refreshAskers(): boolean {
+    const { network, forwarding } = this.#deps
+    const servers = [...forwarding.servers, ...readHostNameServers()]
+    const hosts = { interfaces: network.interfaces, members: this.#members }
+    const askers: KnownAskers = {
+      localNets: localNets(network.interfaces),
+      nameServers: listOtherNameServers(this.#settings, servers, hosts),
+    }
+    if (isDeepStrictEqual(askers, this.askers)) return false
+    Object.assign(this.askers, askers)
+    return true
+  }
+
   /** Returns false if the DNS table has no space for the new addresses. */
   #publish(): boolean {
     const { network, workers, forwarding, visibility, table } = this.#deps
-    this.localNets.splice(0, Infinity, ...localNets(network.interfaces))
     const allow = listAllowedNetworks(this.#settings.dns, network.interfaces)
-    workers.setNetworks({ allow, localNets: this.localNets })
+    workers.setNetworks({ allow, askers: this.askers })
     const attached = attachedNets(network.interfaces)
     forwarding.setAttached(attached)
     visibility.setNearby([...new Set([...INTERNAL_NETWORKS, ...attached, ...allow])])

@@ -110,7 +110,7 @@ export function dnsWorkerConfig(
       tcpKeepalive: Math.floor(dns.tcpIdleMs / 100),
       strictSrv: dns.strictSrv,
       // `NetworkFollower` supplies them.
-      localNets: [],
+      askers: { localNets: [], nameServers: [] },
       localities: sitesOf(settings),
       ecsTrusted: dns.ecsTrusted.map(({ text }) => text),
     },

@@ -4,6 +4,7 @@ import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { namespaceLabel } from '../../api/me.ts'
 import { describeInvalidMetadata, describeRoute } from '../../components/route-texts.ts'
 import { currentRoute, linkTo } from '../../foundation/router.ts'
+import { spareTexts } from './spare-texts.ts'
 import { dnsTexts } from './texts.tsx'
 
 export interface ExplanationStep {
@@ -55,7 +56,14 @@ function routingSteps({
 
 function choiceSteps(
   { name, type, aliasTarget = name, in: answered, out }: DnsExplainResponse,
-  { candidates, because, area, local, isProtected }: NonNullable<DnsExplainResponse['decided']>,
+  {
+    candidates,
+    because,
+    spare,
+    area,
+    local,
+    isProtected,
+  }: NonNullable<DnsExplainResponse['decided']>,
 ): readonly ExplanationStep[] {
   const texts = dnsTexts()
   const all = answered + out
@@ -80,7 +88,8 @@ function choiceSteps(
     title: isAll ? texts.allSelected(candidates) : texts.selected(answered, candidates),
     detail: (
       <>
-        {reason} {more !== undefined && texts.getsAll(more)}
+        {reason} {spare !== undefined && `${spareTexts()[spare]} `}
+        {more !== undefined && texts.getsAll(more)}
       </>
     ),
   })

@@ -76,7 +76,7 @@ export const dnsTexts = defineTexts(
       only_one: 'Only one instance is eligible.',
       weights_differ:
         'Weights or a traffic split give them unequal shares, so Cairn selects at random by share.',
-      same_network: 'Each answer has one address, because clients would reorder several.',
+      same_network: 'Cairn selects one address at random, because this client might sort several.',
       up_to_8: 'Up to 8 addresses are returned, shuffled for each query.',
       cname: 'A name can have only one CNAME, so Cairn selects at random by weight.',
     },
@@ -167,7 +167,7 @@ export const dnsTexts = defineTexts(
       setting: '数量由服务设置决定',
       only_one: '只有一个可解析实例',
       weights_differ: '权重或分流使各实例的占比不同，按占比随机选择。',
-      same_network: '每次只返回一个地址：多个地址会被客户端重新排序。',
+      same_network: '随机选择一个地址：多个地址可能被此客户端重新排序。',
       up_to_8: '最多 8 个，每次顺序不同。',
       cname: '按权重随机选择，因为一个域名只能有一条 CNAME。',
     },

@@ -8,6 +8,7 @@ import { Select } from '../../components/select.tsx'
 import { Copyable } from '../../components/copyable.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
+import { spareTexts } from '../dns/spare-texts.ts'
 import { AnswerStatus, answerStateOf } from './answer-status.tsx'
 import { sideTexts } from './texts.tsx'
 
@@ -70,6 +71,7 @@ function LookupResult(props: { dns: string; type: string; explanation: DnsExplai
       {!isFault && decided?.because !== undefined && (
         <p class="inset quiet">
           {texts.selectionReasons[decided.because]}{' '}
+          {decided.spare !== undefined && `${spareTexts()[decided.spare]} `}
           {decided.because !== 'cname' && decided.candidates > answer.length && (
             <>
               {texts.all} <Copyable text={`_all.${dns}`} isShown />

@@ -24,6 +24,7 @@ import { isCanonicalName, type NameAliases } from './name-variants.ts'
 import type { ResponderSettings } from './responder.ts'
 import { ResponseSummary } from './response-summary.ts'
 import { isEmptyName, type EmptyAnswers } from '../table/empty-answers.ts'
+import { Asker } from '../selection/asker.ts'
 import { LookupRecorder } from '../callers/lookup-recorder.ts'
 
 /**
@@ -69,7 +70,7 @@ export interface FastPathDeps {
   readonly settings: Pick<
     ResponderSettings,
     | 'udpSize'
-    | 'localNets'
+    | 'askers'
     | 'localities'
     | 'nameAliases'
     | 'visibility'
@@ -129,9 +130,10 @@ export class FastPath {
     const node = new FastNode(memory, summary)
     this.#node = node
     const hasLocalities = (settings.localities ?? []).length > 0
-    const { localNets } = settings
-    const serviceDeps = { table, summary, node, rng, client, localNets, hasLocalities }
-    this.#services = new FastService(serviceDeps)
+    // Queries with an ECS option take the full path.
+    const subnet = new ClientSubnet([])
+    const asker = new Asker({ known: settings.askers, client, query: this.#query, subnet })
+    this.#services = new FastService({ table, summary, node, rng, asker, hasLocalities })
     this.#nameAliases = settings.nameAliases
     this.#variant = new FastVariant(memory, settings.nameAliases)
     this.#udpSize = settings.udpSize
@@ -140,8 +142,7 @@ export class FastPath {
     this.#emptyAnswers = settings.emptyAnswers
     this.#client = client
     this.#lookups = settings.callers && new LookupRecorder(settings.callers, table, client)
-    // Queries with an ECS option take the full path.
-    this.#views = new ViewMatcher(settings.visibility, client, new ClientSubnet([]))
+    this.#views = new ViewMatcher(settings.visibility, client, subnet)
     this.#cacheAnswer = cache && new FastCacheAnswer(cache, summary)
   }
 

@@ -9,8 +9,8 @@ import {
   SERVICE,
   SRV,
 } from '../table/layout.ts'
-import { AnswerCount } from '../selection/answer-count.ts'
-import type { DnsClient } from '../message/client.ts'
+import { AddressPicker } from '../selection/address-picker.ts'
+import type { Asker } from '../selection/asker.ts'
 import type { FastNode } from './fast-node.ts'
 import type { FastQuery } from '../message/fast-query.ts'
 import { WeightedSampler } from '../selection/weighted-sampler.ts'
@@ -33,8 +33,7 @@ export interface FastServiceDeps {
   /** Writes the negative answer when a service lacks the queried type. */
   readonly node: FastNode
   readonly rng: Rng
-  readonly client: DnsClient
-  readonly localNets: readonly number[]
+  readonly asker: Asker
   /**
    * Whether client networks are mapped to Nacos clusters. If so, services that prefer the client's
    * own cluster are left to the general `Responder`.
@@ -51,18 +50,18 @@ export class FastService {
   readonly #node: FastNode
   readonly #table: DataView
   readonly #sampler: WeightedSampler
-  readonly #count: AnswerCount
+  readonly #picker: AddressPicker
   readonly #hasLocalities: boolean
   readonly #hostGenerations = new Int32Array(1 << 16)
   #generation = 0
 
   constructor(deps: FastServiceDeps) {
-    const { table, summary, node, rng, client, localNets, hasLocalities } = deps
+    const { table, summary, node, rng, asker, hasLocalities } = deps
     this.#table = table
     this.#summary = summary
     this.#node = node
-    this.#sampler = new WeightedSampler(rng)
-    this.#count = new AnswerCount(table, client, new Selectors(), localNets)
+    const sampler = (this.#sampler = new WeightedSampler(rng))
+    this.#picker = new AddressPicker({ table, selectors: new Selectors(), asker, sampler, rng })
     this.#hasLocalities = hasLocalities
   }
 
@@ -91,13 +90,10 @@ export class FastService {
 
   #writeV4(packet: DataView, base: number, query: FastQuery, block: number): number {
     const table = this.#table
-    const section = block + SERVICE.SECTIONS
-    const size = table.getInt32(section + SECTION.A_COUNT, true)
+    const picker = this.#picker
+    const size = picker.open(block, block + SERVICE.SECTIONS, 4)
     if (size === 0) return this.#node.writeNegative(packet, base, query, block)
-    const weightSums = block + table.getInt32(section + SECTION.A_TABLE, true)
-    const addresses = weightSums + size * 8
-    const picks = this.#pick(query, block, weightSums, size, 4)
-    const { picked } = this.#sampler
+    const picks = this.#pick(query, block, 4)
     const ttl = table.getInt32(block + SERVICE.TTL, true)
     const first = CLASS_HIGH | (ttl >>> 16)
     const second = (ttl << 16) | 4
@@ -106,23 +102,21 @@ export class FastService {
       packet.setInt32(to, QNAME_POINTER | TYPE.A)
       packet.setInt32(to + 4, first)
       packet.setInt32(to + 8, second)
-      packet.setInt32(to + 12, table.getInt32(addresses + (picked[i] ?? 0) * 4))
+      packet.setInt32(to + 12, table.getInt32(picker.pickedAt(i)))
     }
     return end - base
   }
 
   #writeV6(packet: DataView, base: number, query: FastQuery, block: number): number {
     const table = this.#table
-    const section = block + SERVICE.SECTIONS
-    const size = table.getInt32(section + SECTION.AAAA_COUNT, true)
+    const picker = this.#picker
+    const size = picker.open(block, block + SERVICE.SECTIONS, 16)
     if (size === 0) return this.#node.writeNegative(packet, base, query, block)
-    const weightSums = block + table.getInt32(section + SECTION.AAAA_TABLE, true)
-    const picks = this.#pick(query, block, weightSums, size, 16)
-    const { picked } = this.#sampler
+    const picks = this.#pick(query, block, 16)
     const ttl = table.getInt32(block + SERVICE.TTL, true)
     let to = base + query.questionEnd
     for (let i = 0; i < picks; i++) {
-      const from = weightSums + size * 8 + (picked[i] ?? 0) * 16
+      const from = picker.pickedAt(i)
       packet.setInt32(to, QNAME_POINTER | TYPE.AAAA)
       packet.setInt32(to + 4, CLASS_HIGH | (ttl >>> 16))
       packet.setInt32(to + 8, (ttl << 16) | 16)
@@ -132,23 +126,15 @@ export class FastService {
     return to - base
   }
 
-  /**
-   * Picks a weighted random sample of the service's addresses and returns its size. Leaves the
-   * indexes of the picked addresses in `#sampler.picked`. `octets` is the address length: 4 for A,
-   * 16 for AAAA.
-   */
-  #pick(query: FastQuery, block: number, weightSums: number, size: number, octets: 4 | 16): number {
-    const table = this.#table
-    const count = this.#count
+  /** Lets `#picker` draw the answer, and returns its size. Each address has `octets` octets. */
+  #pick(query: FastQuery, block: number, octets: 4 | 16): number {
     const summary = this.#summary
-    const flags = table.getInt32(block + SERVICE.SECTIONS + SECTION.FLAGS, true)
+    const flags = this.#table.getInt32(block + SERVICE.SECTIONS + SECTION.FLAGS, true)
     summary.isFailOpen = (flags & SECTION_FLAG.PROTECTED) !== 0
-    const desired = count.decide(block, flags, weightSums + size * 8, size, octets)
     const freeBytes = query.limit - query.questionEnd
     const capacity = Math.max(0, Math.floor(freeBytes / (RECORD_OVERHEAD + octets)))
-    // A sample counts as complete. Truncate only if all addresses were requested or none fits.
-    summary.isTruncated = capacity < (count.isAll ? size : 1)
-    summary.answers = this.#sampler.pick(table, weightSums, size, Math.min(desired, capacity))
+    summary.answers = this.#picker.pick(capacity)
+    summary.isTruncated = this.#picker.isTruncated
     return summary.answers
   }
 

@@ -4,7 +4,8 @@ import { WhyAnswer } from '../why-record/why-answer.ts'
 import { LocalityPolicy } from '../selection/locality-policy.ts'
 import { ECS_STATE, type ClientSubnet } from '../locality/client-subnet.ts'
 import { ClientLocator, type Locality } from '../locality/client-locality.ts'
-import { AnswerCount } from '../selection/answer-count.ts'
+import { AddressPicker } from '../selection/address-picker.ts'
+import { Asker, type KnownAskers } from '../selection/asker.ts'
 import { LOCALITY_SCOPE, SectionSelection } from '../selection/selection.ts'
 import { SectionSelector } from '../selection/section-selector.ts'
 import type { DnsClient } from '../message/client.ts'
@@ -20,11 +21,7 @@ export interface SelectionSettings {
    * instance declares any protocol. If true, the answer is empty. If false, it lists all instances.
    */
   readonly strictSrv: boolean
-  /**
-   * The /16 prefixes of this host's IPv4 addresses. A client that queries over loopback is treated
-   * as being in these networks.
-   */
-  readonly localNets: readonly number[]
+  readonly askers: KnownAskers
   /**
    * Maps client networks to the Nacos cluster that is local to them. If absent, no client has a
    * local cluster.
@@ -53,7 +50,7 @@ export class SelectionContext {
   readonly selectors: Selectors
   readonly subnet: ClientSubnet
   readonly choice: SectionSelection = new SectionSelection()
-  readonly count: AnswerCount
+  readonly picker: AddressPicker
   readonly reasons: ReasonEvaluator
   readonly services: ServiceAnswer
   readonly #locality: LocalityPolicy
@@ -64,19 +61,21 @@ export class SelectionContext {
     rng: Rng,
   ) {
     const { choice } = this
-    const { localNets, strictSrv } = settings
+    const { strictSrv } = settings
     const { key } = query
     this.settings = settings
     this.selectors = selectors
     this.subnet = subnet
     const locator = new ClientLocator(settings.localities ?? [], client, subnet)
     this.#locality = new LocalityPolicy(table, locator, rng, choice)
-    this.count = new AnswerCount(table, client, selectors, localNets, subnet)
+    const asker = new Asker({ known: settings.askers, client, query, subnet })
+    const sampler = new WeightedSampler(rng)
+    this.picker = new AddressPicker({ table, selectors, asker, sampler, rng })
     this.reasons = new ReasonEvaluator(table, selectors, choice, key)
     const chooser = new SectionSelector(table, selectors, key, this.#locality, choice)
-    const shared = { table, message, selectors, chooser, count: this.count, key, strictSrv }
+    const shared = { table, message, selectors, chooser, picker: this.picker, key, strictSrv }
     const why = new WhyAnswer({ ...shared, client, subnet, reasons: this.reasons })
-    this.services = new ServiceAnswer({ ...shared, sampler: new WeightedSampler(rng), why, rng })
+    this.services = new ServiceAnswer({ ...shared, sampler, why, rng })
   }
 
   /** Clears the selection state for a new query. */

@@ -2,7 +2,7 @@ import type { Rng } from '../../../kernel/rng.ts'
 import type { WhyAnswer } from '../why-record/why-answer.ts'
 import { EDE, TYPE } from '../protocol.ts'
 import { SECTION, SECTION_FLAG, SERVICE, SRV, SRV_SET } from '../table/layout.ts'
-import type { AnswerCount } from '../selection/answer-count.ts'
+import type { AddressPicker } from '../selection/address-picker.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
 import type { SectionSelector } from '../selection/section-selector.ts'
 import { POINTER_FLAG, POINTER_MAX, type MessageWriter } from '../message/message-writer.ts'
@@ -29,7 +29,7 @@ export interface ServiceAnswerDeps {
   readonly message: MessageWriter
   readonly sampler: WeightedSampler
   readonly selectors: Selectors
-  readonly count: AnswerCount
+  readonly picker: AddressPicker
   readonly chooser: SectionSelector
   readonly why: WhyAnswer
   readonly rng: Rng
@@ -124,27 +124,18 @@ export class ServiceAnswer {
   }
 
   #writeAddresses(block: number, section: number, owner: number, octets: 4 | 16): boolean {
-    const { table, message, sampler, count } = this.#deps
-    const isV4 = octets === 4
-    const size = table.getInt32(section + (isV4 ? SECTION.A_COUNT : SECTION.AAAA_COUNT), true)
-    if (size === 0) return false
-    const offset = section + (isV4 ? SECTION.A_TABLE : SECTION.AAAA_TABLE)
-    const weightSums = block + table.getInt32(offset, true)
-    const addresses = weightSums + size * 8
-    const flags = table.getInt32(section + SECTION.FLAGS, true)
-    const desired = count.decide(block, flags, addresses, size, octets)
+    const { table, message, picker } = this.#deps
+    if (picker.open(block, section, octets) === 0) return false
     const capacity = Math.max(0, Math.floor(message.freeBytes / (RECORD_OVERHEAD + octets)))
-    const picks = sampler.pick(table, weightSums, size, Math.min(desired, capacity))
+    const picks = picker.pick(capacity)
     const ttl = table.getInt32(block + SERVICE.TTL, true)
     for (let i = 0; i < picks; i++) {
-      message.beginRecord(owner, isV4 ? TYPE.A : TYPE.AAAA, ttl, octets)
-      message.copy(table, addresses + (sampler.picked[i] ?? 0) * octets, octets)
+      message.beginRecord(owner, octets === 4 ? TYPE.A : TYPE.AAAA, ttl, octets)
+      message.copy(table, picker.pickedAt(i), octets)
     }
     message.answers += picks
-    // A sample counts as the complete RRset. Truncate only if all addresses were requested, or if
-    // preceding CNAMEs left no space for any.
-    if (capacity < (count.isAll ? size : 1)) message.isTruncated = true
-    this.#setEde(flags)
+    if (picker.isTruncated) message.isTruncated = true
+    this.#setEde(table.getInt32(section + SECTION.FLAGS, true))
     return true
   }
 

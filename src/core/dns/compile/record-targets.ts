@@ -5,16 +5,20 @@ import { metadataIPv6Of } from './metadata-ipv6.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { parseHost } from '../../registry/ids.ts'
 
-/** The distinct addresses of one IP family, each with the summed weight of its instances. */
-export interface WeightedAddresses {
-  /** The addresses, in instance order. */
-  readonly hosts: string[]
-  readonly weights: number[]
+/** An IP address with the summed weight of its instances. */
+export interface WeightedAddress {
+  readonly host: string
+  weight: number
+  /** The index of its instances' part of the split, or `SEVERAL_PARTS`. */
+  part: number
 }
 
+const SEVERAL_PARTS = -1
+
 export interface MergedHosts {
-  readonly v4: WeightedAddresses
-  readonly v6: WeightedAddresses
+  /** The distinct addresses of each family, in instance order. */
+  readonly v4: readonly WeightedAddress[]
+  readonly v6: readonly WeightedAddress[]
   /** The instances whose host is not an IP address. */
   readonly named: readonly Instance[]
 }
@@ -23,19 +27,24 @@ export interface MergedHosts {
  * Groups instances by IP address and sums their weights. `chosen` must be sorted by host, so that
  * equal IPv4 addresses are adjacent. IPv6 addresses are matched through a map, because one address
  * can be written in several ways. If `isDualStack`, addresses from `IPv6` metadata count too.
+ * `findPart` returns the index of an instance's part, if the name has a split.
  */
-export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean): MergedHosts {
+export function mergeByAddress(
+  chosen: readonly Instance[],
+  isDualStack: boolean,
+  findPart?: (instance: Instance) => number,
+): MergedHosts {
   const named: Instance[] = []
-  const v4: WeightedAddresses = { hosts: [], weights: [] }
-  const v6: WeightedAddresses = { hosts: [], weights: [] }
-  /** Index of each IPv6 address in `v6`. */
-  let v6Indexes: Map<string, number> | undefined
+  const v4: WeightedAddress[] = []
+  const v6: WeightedAddress[] = []
+  let v6ByLabel: Map<string, WeightedAddress> | undefined
   for (const instance of withIPv4Adjacent(chosen)) {
     const { weight } = instance
+    const part = findPart?.(instance) ?? 0
     let ip: string | undefined = instance.ip
     if (ipv4ToNumber(ip) >= 0) {
-      const last = v4.hosts.length - 1
-      addWeight(v4, last >= 0 && v4.hosts[last] === ip ? last : -1, ip, weight)
+      const last = v4.at(-1)
+      addAddress(v4, { host: ip, weight, part }, last?.host === ip ? last : undefined)
       ip = isDualStack ? metadataIPv6Of(instance) : undefined
       if (ip === undefined) continue
     }
@@ -44,10 +53,11 @@ export function mergeByAddress(chosen: readonly Instance[], isDualStack: boolean
       named.push(instance)
       continue
     }
-    v6Indexes ??= new Map()
-    const existing = v6Indexes.get(parsed.label)
-    if (existing === undefined) v6Indexes.set(parsed.label, v6.hosts.length)
-    addWeight(v6, existing ?? -1, ip, weight)
+    v6ByLabel ??= new Map()
+    const address = { host: ip, weight, part }
+    const existing = v6ByLabel.get(parsed.label)
+    if (existing === undefined) v6ByLabel.set(parsed.label, address)
+    addAddress(v6, address, existing)
   }
   return { v4, v6, named }
 }
@@ -65,18 +75,18 @@ function isMapped({ ip }: Instance): boolean {
   return mappedToNumber(ip) >= 0
 }
 
-function addWeight(
-  { hosts, weights }: WeightedAddresses,
-  at: number,
-  ip: string,
-  weight: number,
+/** Adds an address to the list, or to the list's `existing` entry for that address. */
+function addAddress(
+  list: WeightedAddress[],
+  address: WeightedAddress,
+  existing: WeightedAddress | undefined,
 ): void {
-  if (at >= 0) {
-    weights[at] = (weights[at] ?? 0) + weight
+  if (existing === undefined) {
+    list.push(address)
     return
   }
-  hosts.push(ip)
-  weights.push(weight)
+  existing.weight += address.weight
+  if (existing.part !== address.part) existing.part = SEVERAL_PARTS
 }
 
 /** One SRV record to build. Its port, protocol and cluster come from the instance. */

@@ -15,7 +15,8 @@ import {
   SECTION_FLAG,
   SERVICE,
 } from '../table/layout.ts'
-import { ipv4ToNumber, isPublishableHost, parseNonIPv4Host, pushAddress } from './address.ts'
+import { ipv4ToNumber, isPublishableHost, parseNonIPv4Host } from './address.ts'
+import { buildAddressTable, isUneven } from './address-table.ts'
 import {
   configuredAnswers,
   effectiveTtl,
@@ -24,12 +25,7 @@ import {
 } from '../../routing/answer-policy.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { chooseCandidates, dnsSideOf, type Candidates } from '../../routing/candidates.ts'
-import {
-  mergeByAddress,
-  protocolToken,
-  type MergedHosts,
-  type WeightedAddresses,
-} from './record-targets.ts'
+import { mergeByAddress, protocolToken, type MergedHosts } from './record-targets.ts'
 import { buildCnames, usesMixedCnames, type NamingOptions } from './cname-targets.ts'
 import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
 import { metadataIPv6Of, usesMetadataIPv6 } from './metadata-ipv6.ts'
@@ -98,11 +94,9 @@ export function buildServiceBlock(
   builder.setNameId(serviceNameId(service.ref, name))
   const ttl = route.isByRole ? 0 : effectiveTtl(service, options)
   builder.setInt32(SERVICE.TTL, ttl)
-  // Clients sort addresses, so a split holds only if an answer has just one.
-  builder.setInt32(
-    SERVICE.ANSWERS,
-    route.split.length > 0 ? 0 : configuredAnswers(service, options),
-  )
+  const answers = configuredAnswers(service, options)
+  // A larger number would mix the parts of a split in one answer, which clients then sort.
+  builder.setInt32(SERVICE.ANSWERS, route.split.length > 0 && answers !== 1 ? 0 : answers)
   builder.setInt32(SERVICE.LOCALITY, MODES[configuredLocality(service, options)])
   builder.setInt32(SERVICE.SECTION_COUNT, selections.length)
   builder.setInt32(SERVICE.ALL, hasFailoverSplit ? selections.length : 0)
@@ -253,23 +247,25 @@ function buildSection(
   const { v4, v6, named } = isSplit
     ? splitByType(candidates.chosen, options)
     : mergeByAddress(candidates.chosen, options.hosts.isDualStack)
+  const isV4Uneven = isSplit || isUneven(v4)
+  const isV6Uneven = isSplit || isUneven(v6)
   const flags =
     (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
     (candidates.includesClosed ? SECTION_FLAG.INCLUDES_CLOSED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
     SIDE_FLAGS[side] |
     (isSplit ? SECTION_FLAG.SPLIT : 0) |
-    (isSplit || isUneven(v4) ? SECTION_FLAG.A_UNEQUAL : 0) |
-    (isSplit || isUneven(v6) ? SECTION_FLAG.AAAA_UNEQUAL : 0)
+    (isV4Uneven ? SECTION_FLAG.A_UNEQUAL : 0) |
+    (isV6Uneven ? SECTION_FLAG.AAAA_UNEQUAL : 0)
   builder.setInt32(at + SECTION.FLAGS, flags)
   builder.setFloat64(at + SECTION.CAPACITY, candidates.capacity)
   builder.setInt32(at + SECTION.HEALTHY, candidates.healthy)
   builder.setInt32(at + SECTION.TOTAL, candidates.total)
-  builder.setInt32(at + SECTION.A_COUNT, v4.hosts.length)
-  builder.setInt32(at + SECTION.A_TABLE, buildAddresses(builder, v4))
-  builder.setInt32(at + SECTION.AAAA_COUNT, v6.hosts.length)
-  builder.setInt32(at + SECTION.AAAA_TABLE, buildAddresses(builder, v6))
-  if (buildCnames(builder, named, v4.hosts.length + v6.hosts.length > 0, options.hosts)) {
+  builder.setInt32(at + SECTION.A_COUNT, v4.length)
+  builder.setInt32(at + SECTION.A_TABLE, buildAddressTable(builder, v4, isV4Uneven))
+  builder.setInt32(at + SECTION.AAAA_COUNT, v6.length)
+  builder.setInt32(at + SECTION.AAAA_TABLE, buildAddressTable(builder, v6, isV6Uneven))
+  if (buildCnames(builder, named, v4.length + v6.length > 0, options.hosts)) {
     builder.addFlag(at + SECTION.FLAGS, SECTION_FLAG.CNAME)
     if (at === SERVICE.SECTIONS) builder.addFlag(BLOCK.FLAGS, BLOCK_FLAG.CNAME)
   }
@@ -291,7 +287,7 @@ function splitByType(chosen: readonly Instance[], { plan, hosts }: SectionOption
   const competing = new Set(usesMixedCnames(service.settings) ? named : [])
   const merge = (hasAddress: (instance: Instance) => boolean): MergedHosts => {
     const instances = chosen.filter((instance) => hasAddress(instance) || competing.has(instance))
-    return mergeByAddress(applySplit(instances, plan), isDualStack)
+    return mergeByAddress(applySplit(instances, plan), isDualStack, (item) => partOf(item, plan))
   }
   const a = merge(({ ip }) => ipv4ToNumber(ip) >= 0)
   const aaaa = merge((instance) =>
@@ -300,24 +296,4 @@ function splitByType(chosen: readonly Instance[], { plan, hosts }: SectionOption
       : parseNonIPv4Host(instance.ip).family === 6,
   )
   return { v4: a.v4, v6: aaaa.v6, named: competing.size > 0 ? a.named : applySplit(named, plan) }
-}
-
-function isUneven({ weights }: WeightedAddresses): boolean {
-  return weights.some((weight) => weight !== weights[0])
-}
-
-/**
- * Writes the list from which A or AAAA answers are sampled: the running totals of the weights,
- * followed by the addresses. Returns its offset.
- */
-function buildAddresses(builder: BlockBuilder, { hosts, weights }: WeightedAddresses): number {
-  builder.align()
-  const table = builder.skip(weights.length * 8)
-  let sum = 0
-  for (let i = 0; i < weights.length; i++) {
-    sum += weights[i] ?? 0
-    builder.setFloat64(table + i * 8, sum)
-  }
-  for (const host of hosts) pushAddress(builder, host)
-  return table
 }

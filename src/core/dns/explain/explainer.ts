@@ -3,7 +3,8 @@ import { INSTANCE_REASONS, type InstanceReason, type NoCnameCause } from '../../
 import { invalid } from '../../../kernel/errors.ts'
 import { parseIPv4, parseIPv6 } from '../../../kernel/ip.ts'
 import type { Rng } from '../../../kernel/rng.ts'
-import { COUNT_CAUSES } from '../selection/answer-count.ts'
+import { COUNT_CAUSES } from '../selection/address-picker.ts'
+import { SPARE_OUTCOMES, type SpareOutcome } from '../selection/spare-outcome.ts'
 import { countCnames } from '../selection/cnames.ts'
 import { LOCALITY_SCOPE } from '../selection/selection.ts'
 import { Responder, type ResponderSettings } from '../answer/responder.ts'
@@ -82,6 +83,8 @@ export interface SelectionSummary {
    * no record was eligible.
    */
   readonly because: (typeof COUNT_CAUSES)[number] | 'cname' | undefined
+  /** Whether the one address that was drawn got a spare. Undefined for other kinds of answer. */
+  readonly spare: SpareOutcome | undefined
   readonly area: 'any' | 'local' | 'beyond' | 'none'
   /**
    * The client's local cluster. Undefined if the client has none or the service has no such
@@ -228,16 +231,19 @@ export class Explainer {
 
   #summarizeSelection(type: number): SelectionSummary {
     const { view } = this.#memory
-    const { choice, count, selectors, services } = this.#responder.selection
+    const { choice, picker, selectors, services } = this.#responder.selection
     const { block, section, scope, local } = choice
     const counts = section === 0 ? block + SERVICE.SECTIONS : section
     const records = section === 0 ? 0 : view.getInt32(section + countField(type), true)
-    const countCause = type === TYPE.SRV || records === 0 ? undefined : COUNT_CAUSES[count.cause]
+    const isCname = services.cnameTarget !== 0
+    const hasAddresses = type !== TYPE.SRV && records > 0 && !isCname
+    const cause = hasAddresses ? COUNT_CAUSES[picker.cause] : undefined
     const hasLocal = scope !== LOCALITY_SCOPE.ANY && local >= 0
     return {
       ttl: view.getInt32(block + SERVICE.TTL, true),
       candidates: records + countCnames(view, choice, type, selectors),
-      because: services.cnameTarget === 0 ? countCause : 'cname',
+      because: isCname ? 'cname' : cause,
+      spare: hasAddresses ? SPARE_OUTCOMES[picker.spare] : undefined,
       area: AREAS[scope] ?? 'any',
       local: hasLocal ? readClusterLabel(this.#memory, block, local) : undefined,
       healthy: view.getInt32(counts + SECTION.HEALTHY, true),

@@ -1,4 +1,4 @@
-import type { DnsClient } from '../message/client.ts'
+import { DnsClient } from '../message/client.ts'
 import type { MessageWriter } from '../message/message-writer.ts'
 import { AddressSet } from '../message/address-set.ts'
 import { OPTION } from '../protocol.ts'
@@ -12,7 +12,7 @@ const OPTION_HEADER = 4
 /** How a query's EDNS Client Subnet option was handled. */
 export const ECS_STATE = {
   ABSENT: 0,
-  /** The sender is not a trusted forwarder, so the option is ignored. */
+  /** The sender is not a trusted forwarder, so the option selects no view and no locality. */
   UNTRUSTED: 1,
   /** The client opted out with a source prefix length of 0 (RFC 7871 §7.1.2). */
   OPT_OUT: 2,
@@ -23,8 +23,8 @@ export const ECS_STATE = {
 /**
  * Handles the EDNS Client Subnet option (RFC 7871), in which a forwarder passes on its client's
  * network. Parses the option and echoes it in the response. Only trusted forwarders may use it,
- * because otherwise anyone could obtain another network's answers. One instance is reused for all
- * queries and does not allocate.
+ * because otherwise anyone could obtain another network's answers. The exception is `host`, which
+ * only selects a spare address. One instance is reused for all queries and does not allocate.
  */
 export class ClientSubnet {
   /** The `ECS_STATE` of the last query. */
@@ -32,6 +32,10 @@ export class ClientSubnet {
   isV6 = false
   /** The subnet address, zero-padded: one 32-bit word for IPv4, four for IPv6. */
   readonly words: Uint32Array = new Uint32Array(4)
+  /** True if the option has the whole address of one host, whether or not it is trusted. */
+  namesHost = false
+  /** That host. Valid only if `namesHost` is true. */
+  readonly host: DnsClient = new DnsClient()
   /** Size of the ECS option in the response, or 0 if there is none. */
   bytes = 0
   readonly #trusted: AddressSet
@@ -59,6 +63,7 @@ export class ClientSubnet {
 
   reset(): void {
     this.state = ECS_STATE.ABSENT
+    this.namesHost = false
     this.#scope = 0
     this.bytes = 0
   }
@@ -68,11 +73,15 @@ export class ClientSubnet {
    * from a trusted forwarder.
    */
   parse(packet: DataView, at: number, size: number, client: DnsClient): boolean {
+    const isValid = this.#read(packet, at, size)
+    this.namesHost = isValid && this.#source === (this.isV6 ? 128 : 32)
+    if (this.namesHost && this.isV6) this.host.setV6(this.#octets)
+    else if (this.namesHost) this.host.setV4(this.words[0] ?? 0)
     if (!this.#trusted.has(client)) {
       this.state = ECS_STATE.UNTRUSTED
       return true
     }
-    if (!this.#read(packet, at, size)) {
+    if (!isValid) {
       this.state = ECS_STATE.MALFORMED
       return false
     }

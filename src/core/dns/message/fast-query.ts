@@ -51,6 +51,10 @@ export class FastQuery {
     this.#udpSize = udpSize
   }
 
+  get flags(): number {
+    return this.idAndFlags & 0xffff
+  }
+
   /**
    * Parses the message in `packet[base, base + length)`. Returns false if it needs the full parser.
    */

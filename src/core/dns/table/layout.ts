@@ -276,6 +276,9 @@ export const LOCALITY = { OFF: 0, PREFER: 1, SPILL: 2, ONLY: 3 } as const
  * covers the whole service, and each further section covers one cluster, sorted by label. Each
  * `*_TABLE` field points to cumulative weights (float64), followed by the addresses or, for SRV,
  * record offsets sorted by cluster.
+ *
+ * Addresses are peers if they have the same weight and belong to the same part of a split. Peers
+ * are adjacent in an address table, and are sorted by value.
  */
 export const SECTION = {
   A_COUNT: 0,
@@ -309,6 +312,12 @@ export const SECTION = {
 } as const
 
 /**
+ * The indexes of an address's peers, from `FROM` to before `TO`. If a section has the flag
+ * `A_UNEQUAL` or `AAAA_UNEQUAL`, one range for each address directly precedes that address table.
+ */
+export const PEER_RANGE = { FROM: 0, TO: 4, SIZE: 8 } as const
+
+/**
  * Field offsets of a set of SRV records that share a port or protocol, such as those for
  * `_http._tcp`. `KEY` points to that port or protocol as a length-prefixed string.
  */
@@ -329,7 +338,7 @@ export const SECTION_FLAG = {
    * instances with that protocol.
    */
   TOKENS: 8,
-  /** The IPv4 addresses have unequal weights. `AAAA_UNEQUAL` is the IPv6 equivalent. */
+  /** The IPv4 addresses have unequal weights, or a split. `AAAA_UNEQUAL` is the same for IPv6. */
   A_UNEQUAL: 2,
   AAAA_UNEQUAL: 4,
   /** The section has a `CNAME_SET`. */

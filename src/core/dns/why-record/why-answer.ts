@@ -1,5 +1,6 @@
 import { INSTANCE_REASONS } from '../../routing/reasons.ts'
-import { COUNT_CAUSES, type AnswerCount } from '../selection/answer-count.ts'
+import { COUNT_CAUSES, type AddressPicker } from '../selection/address-picker.ts'
+import { SPARE_OUTCOMES } from '../selection/spare-outcome.ts'
 import { countCnames } from '../selection/cnames.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from '../selection/selection.ts'
 import type { SectionSelector } from '../selection/section-selector.ts'
@@ -26,7 +27,7 @@ const STRINGS_OFFSET = 12
  */
 const COPIED_STRINGS = 4
 /** Maximum size of the strings that `_why` adds to its summary record. */
-const SUMMARY_BYTES_MAX = 236
+const SUMMARY_BYTES_MAX = 280
 /** Maximum size of an instance's strings in a `_why` answer, excluding its host and cluster. */
 const ROW_BYTES_MAX = 100
 const V6_TEXT_MAX = 41
@@ -53,6 +54,10 @@ const COUNTS = {
 const TTL_KEY = encodeLiteral('ttl=')
 const SERIAL_KEY = encodeLiteral('serial=')
 const CAUSES: readonly Uint8Array[] = COUNT_CAUSES.map((cause) => encodeLiteral(` ${cause}`))
+/** Text for each `SPARE` value. */
+const SPARES: readonly Uint8Array[] = [...SPARE_OUTCOMES, 'sometimes'].map((word) =>
+  encodeLiteral(` spare=${word}`),
+)
 const BUSY = encodeLiteral('busy: ask again to see the rest')
 const IN = encodeLiteral('in')
 const OUT = encodeLiteral('out')
@@ -69,7 +74,7 @@ export interface WhyAnswerDeps {
   readonly selectors: Selectors
   readonly chooser: SectionSelector
   readonly reasons: ReasonEvaluator
-  readonly count: AnswerCount
+  readonly picker: AddressPicker
   readonly client: DnsClient
   readonly subnet: ClientSubnet
   readonly strictSrv: boolean
@@ -187,11 +192,11 @@ export class WhyAnswer {
   }
 
   /**
-   * Writes how many of the available records an answer contains, and why. For example, `A=1/3
-   * weights_differ` means one of three addresses, because their weights differ.
+   * Writes how many of the available records an answer contains, and why. For example, `A=2/3
+   * weights_differ spare=yes` means one of three addresses by weight, and a spare.
    */
   #putCount(block: number, type: AnswerType): void {
-    const { table, count, chooser, selectors } = this.#deps
+    const { table, picker, chooser, selectors } = this.#deps
     const { section, scope } = chooser.choice
     const size = section === 0 ? 0 : table.getInt32(section + COUNT_FIELDS[type], true)
     const text = this.#text.open(COUNTS[type])
@@ -201,18 +206,16 @@ export class WhyAnswer {
         .char(SLASH)
         .decimal(size)
     } else {
-      const octets = type === TYPE.A ? 4 : 16
-      const offset = type === TYPE.A ? SECTION.A_TABLE : SECTION.AAAA_TABLE
-      const addresses = block + table.getInt32(section + offset, true) + size * 8
-      const flags = table.getInt32(section + SECTION.FLAGS, true)
-      const perAnswer = count.decide(block, flags, addresses, size, octets)
+      picker.open(block, section, type === TYPE.A ? 4 : 16)
       text
-        .decimal(perAnswer)
+        .decimal(picker.describe())
         .char(SLASH)
         .decimal(size)
-        .put(CAUSES[count.cause] ?? IN)
+        .put(CAUSES[picker.cause] ?? IN)
     }
-    text.put(SCOPES[scope] ?? IN).close()
+    text.put(SCOPES[scope] ?? IN)
+    if (type !== TYPE.SRV && size > 0) text.put(SPARES[picker.spare] ?? EMPTY)
+    text.close()
   }
 
   /**

@@ -22,7 +22,8 @@ function answerCount(
     readonly type?: 'A' | 'AAAA'
   } = {},
 ): number {
-  const fixture = new DnsFixture({ responder: { localNets: how.localNets ?? [] } })
+  const askers = { localNets: how.localNets ?? [], nameServers: [] }
+  const fixture = new DnsFixture({ responder: { askers } })
   const metadata = new Map(how.answers === undefined ? [] : [['dns.answers', how.answers]])
   const instances = ips.map((ip, i) => at(ip, { weight: how.weights?.[i] ?? 1 }))
   fixture.put(ref('a'), instances, { metadata })
@@ -41,14 +42,14 @@ describe('the number of records in an answer', () => {
     ['all of seven', 7, () => answerCount(spread(7), FAR)],
     ['eight of eight', 8, () => answerCount(spread(8), FAR)],
     ['eight of twenty', 8, () => answerCount(spread(20), FAR)],
-    ['one when weights differ', 1, () => answerCount(spread(3), FAR, { weights: [1, 1, 2] })],
+    ['one when weights differ', 1, () => answerCount(spread(3), FAR, { weights: [1, 2, 3] })],
     [
       'all when they are equal, and not 1',
       3,
       () => answerCount(spread(3), FAR, { weights: [7, 7, 7] }),
     ],
-    ['one when two share the /16 of the client', 1, () => answerCount(together(2), NEAR)],
-    ['two when one does', 2, () => answerCount(['10.1.0.1', '10.2.0.1'], NEAR)],
+    ['one and a spare in the /16 of the client', 2, () => answerCount(together(5), NEAR)],
+    ['one when only one of two is in it', 1, () => answerCount(['10.1.0.1', '10.2.0.1'], NEAR)],
     ['three in one /16, far from the client', 3, () => answerCount(together(3), FAR)],
     [
       'three for a loopback client on a host in another network',
@@ -67,8 +68,8 @@ describe('the number of records in an answer', () => {
     ],
     ['three for ::1 on a host in another network', 3, () => answerCount(together(3), V6_LOOPBACK)],
     [
-      'all for an IPv6 client whose IPv4 address is unknown',
-      3,
+      'one for an IPv6 client whose IPv4 address is unknown',
+      1,
       () => answerCount(together(3), V6_FAR),
     ],
   ])('%s', (_, count, run) => {
@@ -77,7 +78,7 @@ describe('the number of records in an answer', () => {
 
   test.each<[string, number, () => number]>([
     ['equal prefixes', 3, () => answerCount(v6(3), V6_FAR, { type: 'AAAA' })],
-    ['unequal prefixes', 1, () => answerCount([...v6(2), '2600::1'], V6_FAR, { type: 'AAAA' })],
+    ['unequal prefixes', 1, () => answerCount([...v6(1), '2600::1'], V6_FAR, { type: 'AAAA' })],
     [
       'an IPv4 client whose IPv6 address is unknown',
       1,

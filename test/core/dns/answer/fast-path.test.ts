@@ -255,7 +255,7 @@ function randomFixture(seed: number): { fixture: DnsFixture; names: string[]; se
   const settings = {
     ...SETTINGS,
     udpSize: pick([512, 1232, 4096]),
-    localNets: [0x0a00, 0x0a01],
+    askers: { localNets: [0x0a00, 0x0a01], nameServers: ['10.0.1.0/24'] },
     ...(seed % 2 > 0 ? { localities } : {}),
   }
   return { fixture, names: [...names, 'nope.nacos', 'x.y.nacos', 'public.nacos'], settings }

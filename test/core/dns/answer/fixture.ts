@@ -202,7 +202,7 @@ export const RESPONDER: Omit<ResponderSettings, 'nameAliases'> = {
   host: 'node-1',
   tcpKeepalive: 100,
   strictSrv: false,
-  localNets: [],
+  askers: { localNets: [], nameServers: [] },
 }
 
 export interface TestQueryOptions {

@@ -135,7 +135,7 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     const { code, findings, problems } = doctor({ args: ['orders.nacos'] })
     expect(problems).toEqual([])
     expect(findings.map(({ check }) => check).join(' ')).toBe(
-      'http clock ready credentials members grpc dns-udp dns-tcp name status host resolver lookup failover outside',
+      'http clock ready credentials members grpc dns-udp dns-tcp name status host resolver shares lookup failover outside',
     )
     expect(code).toBe(0)
   })

@@ -20,7 +20,7 @@ export interface DnsAddress {
 
 export interface DnsQuery {
   readonly name: string
-  readonly type: 'A' | 'AAAA' | 'SOA' | 'SRV'
+  readonly type: 'A' | 'AAAA' | 'SOA' | 'SRV' | 'TXT'
   /** Sets the CD bit, which disables DNSSEC validation in a resolver. */
   readonly isCheckingDisabled?: boolean
 }
@@ -36,7 +36,10 @@ export interface DnsResponse {
   readonly isStale: boolean
   /** True if the server says that it refuses this client (RFC 8914 §4.19). */
   readonly isProhibited?: boolean
-  /** The answer records of the queried type, and CNAME records. An SRV's `data` is its port. */
+  /**
+   * The answer records of the queried type, and CNAME records. An SRV's `data` is its port, and a
+   * TXT record's strings are joined by spaces.
+   */
   readonly records: readonly { readonly data: string; readonly ttl: number }[]
 }
 
@@ -68,6 +71,21 @@ export async function queryDns(
   }
 }
 
+/** Returns the data of up to `count` consecutive answers. Stops at one without records. */
+export async function sampleAnswers(
+  server: DnsAddress,
+  query: DnsQuery,
+  count: number,
+): Promise<readonly (readonly string[])[]> {
+  const answers: (readonly string[])[] = []
+  while (answers.length < count) {
+    const response = await queryDns(server, query)
+    if (!hasRecords(response)) break
+    answers.push(response.records.map(({ data }) => data))
+  }
+  return answers
+}
+
 export function hasRecords({ records }: DnsResponse): boolean {
   return records.length > 0
 }
@@ -92,8 +110,10 @@ function toRecord({
   domain,
   primary,
   port,
+  data,
   ttl,
 }: Resource): DnsResponse['records'][number] {
+  if (Array.isArray(data)) return { data: data.join(' '), ttl }
   return { data: address ?? domain ?? primary ?? String(port ?? ''), ttl }
 }
 

@@ -20,6 +20,7 @@ export type CheckName =
   | 'host'
   | 'resolver'
   | 'cache'
+  | 'shares'
   | 'lookup'
   | 'failover'
   | 'outside'

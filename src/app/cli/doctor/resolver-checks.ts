@@ -3,10 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { formatAddress } from '../../../kernel/address.ts'
 import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import type { Probe } from './direct-checks.ts'
-import { describeResponse, hasRecords, queryDns } from './dns-query.ts'
+import { describeResponse, hasRecords, queryDns, sampleAnswers } from './dns-query.ts'
 import type { DnsAddress, DnsResponse } from './dns-query.ts'
 import { describeCause, fail, ok, skip, warn, type Finding } from './finding.ts'
 import type { HostConfig } from './host-config.ts'
+import { checkShares } from './share-checks.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 
 const SYSTEMD_RESOLVED = '127.0.0.53'
@@ -50,12 +51,12 @@ export function checkHost({ host, zone }: DnsSetup, name: string | undefined): F
   return ok('host', `${host.file} lists ${host.zoneResolvers.map(nameOf).join(', ')}`)
 }
 
-/** Checks each resolver, and the cache of each resolver that reaches the zone. */
+/** Checks each resolver, and the answers of each resolver that reaches the zone. */
 export async function checkResolvers(setup: DnsSetup): Promise<readonly Finding[]> {
   const findings = await Promise.all(
     setup.host.zoneResolvers.map(async (resolver, index): Promise<readonly Finding[]> => {
       const finding = await checkResolver(resolver, setup)
-      if (finding.status === 'ok') return [finding, ...(await checkCache(resolver, setup))]
+      if (finding.status === 'ok') return [finding, ...(await checkAnswers(resolver, setup))]
       if (index === 0 || setup.host.isRotating) return [finding]
       const advice = `Lookups fail when they fall back to this resolver. ${finding.advice}`
       return [warn('resolver', finding.message, advice)]
@@ -123,6 +124,16 @@ function forwardingTarget(resolver: DnsAddress, server: DnsAddress): string {
     : formatAddress(server.host, server.port)
 }
 
+async function checkAnswers(resolver: DnsAddress, setup: DnsSetup): Promise<readonly Finding[]> {
+  const cache = await checkCache(resolver, setup)
+  // A resolver that repeats one answer says nothing about the shares.
+  if (setup.probe === undefined || cache.some(({ status }) => status !== 'ok')) return cache
+  const { query } = setup.probe
+  const subject = nameOf(resolver)
+  const shares = await checkShares({ resolver, subject, isCairn: isCairn(resolver, setup), query })
+  return [...cache, ...shares]
+}
+
 async function checkCache(resolver: DnsAddress, setup: DnsSetup): Promise<readonly Finding[]> {
   const { probe, server, zone } = setup
   if (probe === undefined || isCairn(resolver, setup)) return []
@@ -166,13 +177,8 @@ async function checkCache(resolver: DnsAddress, setup: DnsSetup): Promise<readon
 
 /** Returns the first record of consecutive answers. Stops at the first answer without records. */
 async function sample(server: DnsAddress, query: Probe['query']): Promise<readonly string[]> {
-  const firsts: string[] = []
-  while (firsts.length < SAMPLES) {
-    const [first] = (await queryDns(server, query)).records
-    if (first === undefined) break
-    firsts.push(first.data)
-  }
-  return firsts
+  const answers = await sampleAnswers(server, query, SAMPLES)
+  return answers.map(([first = '']) => first)
 }
 
 /**

@@ -351,8 +351,8 @@ describe('splits', () => {
     // Instances of the other family must not shift the split of A answers.
     dns.put(WEB, [...fleet(v1, v2), at('fd00::1', V1)], split)
     const answers = Array.from({ length: 5000 }, () => dns.lookup('web.nacos'))
-    const isMixed = (answer: string) => answer.includes('10.0.1.') && answer.includes('10.0.2.')
-    expect(answers.filter(isMixed)).toEqual([])
+    const mixed = answers.filter((each) => each.includes('10.0.1.') && each.includes('10.0.2.'))
+    expect(mixed).toEqual([])
     const share = answers.filter((answer) => answer.startsWith('10.0.2.')).length / 50
     expect(Math.abs(share - 5)).toBeLessThan(1)
   })

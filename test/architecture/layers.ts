@@ -184,6 +184,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/core/dns/forward/upstream-failure.ts',
       'src/core/dns/explain/answer-source.ts',
       'src/core/dns/explain/causes.ts',
+      'src/core/dns/selection/spare-outcome.ts',
       'src/core/dns/transfer/secondary-serial.ts',
       'src/core/dns/stored/change-warning.ts',
       'src/core/registry/route-summary.ts',

@@ -30,7 +30,8 @@ const SET_UP = `
     ip netns add $name && ip link add $name type veth peer name eth0 netns $name
     ip link set $name master br0 up && ip -n $name link set lo up && ip -n $name link set eth0 up
     ip -n $name addr add 10.0.0.$number/24 dev eth0 && ip -n $name route add default via ${CAIRN}
-    ip -n $name addr add fd00::$number/64 dev eth0 nodad && ip -n $name route add default via ${CAIRN_V6}
+    ip -n $name addr add fd00::$number/64 dev eth0 nodad
+    ip -n $name route add default via ${CAIRN_V6}
   done
   touch /etc/resolv.conf
   gcc -o /run/glibc /run/first-address.c

@@ -1,12 +1,14 @@
-import type { SpareOutcome } from '../../../core/dns/selection/spare-outcome.ts'
+import type { DnsExplainResponse } from '../../../api/dns.ts'
 import { defineTexts } from '../../i18n.ts'
+
+type SpareOutcome = NonNullable<NonNullable<DnsExplainResponse['decided']>['spare']>
 
 /** UI strings that explain whether an answer has a spare address. */
 export const spareTexts = defineTexts<Readonly<Record<SpareOutcome, string>>>(
   {
     yes: 'The second address is a spare, which a program tries if the first one fails.',
     none_alike:
-      'There is no spare, because no other address has the same share and is equally close to this client.',
+      'There is no spare, because no other address has the same share and distance from the client.',
     resolver: 'There is no spare, because this client may be a resolver that asks for other hosts.',
     unknown_address:
       "There is no spare, because the query does not show the client's address in this IP version.",

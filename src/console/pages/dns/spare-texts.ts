@@ -8,7 +8,7 @@ export const spareTexts = defineTexts<Readonly<Record<SpareOutcome, string>>>(
   {
     yes: 'The second address is a spare, which a program tries if the first one fails.',
     none_alike:
-      'There is no spare, because no other address has the same share and distance from the client.',
+      'There is no spare, because no other address has the same share and is equally close.',
     resolver: 'There is no spare, because this client may be a resolver that asks for other hosts.',
     unknown_address:
       "There is no spare, because the query does not show the client's address in this IP version.",

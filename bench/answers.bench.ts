@@ -4,6 +4,7 @@
  */
 import { resolve } from 'node:path'
 import type * as FastPathModule from '../src/core/dns/answer/fast-path.ts'
+import type { Instance } from '../src/core/registry/instance.ts'
 import type * as RngModule from '../src/kernel/rng.ts'
 import { at, query } from '../test/core/dns/answer/fixture.ts'
 import { refOf } from '../test/core/dns/answer/routing-fixture.ts'
@@ -14,11 +15,22 @@ const ROUNDS = { warmUp: 30, measured: 101 }
 const ANSWERS = 5_000
 const QUESTIONS = [
   ['Service', 'shop.nacos', 'A'],
+  ['Service of 1,000', 'big.nacos', 'A'],
+  ['Service with a spare', 'near.nacos', 'A'],
+  ['Service of 1,000 with a spare', 'near-big.nacos', 'A'],
+  ['Service of 1,000 weights', 'weighted.nacos', 'A'],
   ['Stored address', 'fixed.lan', 'A'],
   ['Stored MX', 'fixed.lan', 'MX'],
   ['CNAME to a service', 'cname.lan', 'A'],
   ['ALIAS to a service', 'alias.lan', 'A'],
 ] as const
+
+/** The fixture's client is in 203.0.0.0/16, so only services in that network have a spare. */
+function listInstances(network: string, count: number, hasWeights = false): readonly Instance[] {
+  return Array.from({ length: count }, (_, i) =>
+    at(`${network}.${i >> 8}.${i & 255}`, { weight: hasWeights ? 1 + i : 1 }),
+  )
+}
 
 interface Subject {
   readonly title: string
@@ -33,7 +45,11 @@ async function listSubjects(checkout: string): Promise<readonly Subject[]> {
   const { SeededRng } = (await load('src/kernel/rng.ts')) as typeof RngModule
   const site = await Site.start()
   const { memory, settings, responder } = site.dns
-  site.dns.put(refOf('shop'), [at('10.0.0.1'), at('10.0.0.2'), at('10.0.0.3')])
+  site.dns.put(refOf('shop'), listInstances('10.0', 3))
+  site.dns.put(refOf('big'), listInstances('10.0', 1_000))
+  site.dns.put(refOf('near'), listInstances('203.0', 3))
+  site.dns.put(refOf('near-big'), listInstances('203.0', 1_000))
+  site.dns.put(refOf('weighted'), listInstances('203.0', 1_000, true))
   await site.import('$ORIGIN lan.\nfixed A 10.0.0.9\n MX 10 fixed\ncname CNAME shop.nacos.')
   await site
     .import('alias.lan. ALIAS shop.nacos.')

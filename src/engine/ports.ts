@@ -178,8 +178,14 @@ export interface HistoryStore {
 export interface Prober {
   /**
    * Starts a check. `onResult` is called once, asynchronously, unless the attempt is aborted first.
+   * With `KEEP_ALIVE`, it also gets the connection of a passed HTTP check if the server leaves that
+   * open, and must close it.
    */
-  probe(check: HealthCheck, onResult: (result: ProbeResult) => void): ProbeAttempt
+  probe(
+    check: HealthCheck,
+    onResult: (result: ProbeResult, kept?: KeptConnection) => void,
+    persistence?: typeof KEEP_ALIVE,
+  ): ProbeAttempt
   /**
    * Starts the thread and loads the driver that a check needs, which would otherwise use up the
    * timeout of the first check. Never rejects. Returns undefined if the check needs neither.
@@ -187,6 +193,17 @@ export interface Prober {
   prepare?(check: HealthCheck): Promise<void> | undefined
   /** Returns true for an IP address that no check may connect to. */
   isProhibited?(host: string): boolean
+}
+
+/** Asks the server of an HTTP check to leave the connection open after its response. */
+export const KEEP_ALIVE = 'keep-alive'
+
+/** The idle connection of an HTTP check that has passed. */
+export interface KeptConnection {
+  readonly isOpen: boolean
+  /** Sets the function that is called when the connection ends, unless `close` ends it. */
+  onHangUp(listener: () => void): void
+  close(): void
 }
 
 /** A health check in progress. */

@@ -3,8 +3,9 @@ import { Duplex } from 'node:stream'
 import type { Ancestry, ProbeResult } from '../../core/health/check.ts'
 import { readEvidence, type Evidence } from '../../core/health/evidence.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
-import type { ProbeAttempt } from '../../engine/ports.ts'
+import type { KeptConnection, ProbeAttempt } from '../../engine/ports.ts'
 import { connectTo, type Endpoint, type ResultCallback } from './endpoint.ts'
+import { KeptSocket } from './kept-socket.ts'
 import { socketErrorResult } from './socket-errors.ts'
 import { certificateError, certificateExpiry, startTls, type TlsHandshake } from './tls.ts'
 
@@ -60,6 +61,7 @@ export class ProbeConnection implements DatabaseAttempt {
   /** What the check has read so far. It is part of any result, including a failure. */
   readonly #findings: { -readonly [Field in keyof ProbeResult]?: ProbeResult[Field] } = {}
   #settled: ProbeResult | undefined
+  #restTimer: NodeJS.Timeout | undefined
 
   constructor(endpoint: Endpoint, onResult: ResultCallback) {
     this.#host = endpoint.host
@@ -175,6 +177,16 @@ export class ProbeConnection implements DatabaseAttempt {
     this.#socket.once('close', () => clearTimeout(timer))
   }
 
+  /**
+   * Sets the result while the rest of a response is on its way, which can then no longer change it.
+   * If the check has not ended within `LINGER_MS`, it ends with that result.
+   */
+  awaitRest(result: ProbeResult): void {
+    if (this.#settled !== undefined) return
+    this.#settled = result
+    this.#restTimer = setTimeout(() => this.finish(result), LINGER_MS)
+  }
+
   /** Reports the result and closes the connection at once. */
   finish(result: ProbeResult): void {
     if (this.#state === 'done') return
@@ -188,6 +200,12 @@ export class ProbeConnection implements DatabaseAttempt {
     this.#state = 'done'
     this.#report(result)
     return this.#socket
+  }
+
+  /** Reports the result together with the open connection, which the receiver must close. */
+  keep(result: ProbeResult): void {
+    this.#state = 'done'
+    this.#report(result, new KeptSocket(this.#socket))
   }
 
   fail(error: string): void {
@@ -226,10 +244,11 @@ export class ProbeConnection implements DatabaseAttempt {
     this.#tcpSocket.setKeepAlive(true, KEEPALIVE_MS)
   }
 
-  #report(result: ProbeResult): void {
+  #report(result: ProbeResult, kept?: KeptConnection): void {
     const onResult = this.#onResult
     this.#onResult = undefined
-    onResult?.(this.#complete(result))
+    clearTimeout(this.#restTimer)
+    onResult?.(this.#complete(result), kept)
   }
 
   #complete(result: ProbeResult): ProbeResult {

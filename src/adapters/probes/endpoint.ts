@@ -1,11 +1,12 @@
 import { connect, isIP, type Socket } from 'node:net'
 import type { ProbeResult } from '../../core/health/check.ts'
+import type { KeptConnection } from '../../engine/ports.ts'
 import { fixedLookup } from '../resolver/host-resolver.ts'
 
 /** Minimum time that one of several addresses has to accept a connection. */
 const ATTEMPT_MIN_MS = 250
 
-export type ResultCallback = (result: ProbeResult) => void
+export type ResultCallback = (result: ProbeResult, kept?: KeptConnection) => void
 
 /** The destination of one health check. */
 export interface Endpoint {
@@ -18,6 +19,8 @@ export interface Endpoint {
   readonly timeoutMs: number
   /** True if the database has not answered the optional queries of an earlier check yet. */
   readonly skipsOptionalQueries?: boolean
+  /** True if an HTTP check should ask the server to leave the connection open. */
+  readonly keepsAlive?: boolean
 }
 
 /** Connects to the first of the endpoint's addresses that accepts the connection. */

@@ -27,15 +27,19 @@ export function probeHttp(
     path: checker.path || '/',
     host,
     headers: checker.headers,
+    keepsAlive: endpoint.keepsAlive === true,
   } as const
   return connection.open(tls, () => {
-    exchangeHttp(connection, request, ({ status, isComplete }) => {
+    exchangeHttp(connection, request, ({ status, isComplete, staysOpen }) => {
       const result: ProbeResult = isExpectedStatus(checker, status)
         ? PASSED
         : { outcome: 'failed', error: `status_${status}` }
-      // A server that is still sending its body would log a broken connection at every check. The
-      // request has asked the server to close the connection, so no further message is needed.
-      if (isComplete) connection.finish(result)
+      const isKeptAlive = request.keepsAlive && staysOpen
+      if (isComplete && isKeptAlive && result === PASSED) connection.keep(result)
+      else if (isComplete) connection.finish(result)
+      // A server that is still sending its body would log a broken connection at every check. So
+      // Cairn waits for the body, or for the server to close the connection after it.
+      else if (isKeptAlive) connection.awaitRest(result)
       else connection.end(result, ignore)
     })
   })

@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
 import { NAME_DENIED } from '../../core/health/opinions.ts'
 import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
-import type { ProbeAttempt, EngineClock, Prober } from '../../engine/ports.ts'
+import { KEEP_ALIVE, type ProbeAttempt, type EngineClock, type Prober } from '../../engine/ports.ts'
 import { HostResolver, type HostLookup } from '../resolver/host-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
 import type { ResultCallback } from './endpoint.ts'
@@ -45,10 +45,14 @@ export class NetworkProber implements Prober {
     this.#resolver = resolver
   }
 
-  probe(check: HealthCheck, onResult: ResultCallback): ProbeAttempt {
+  probe(
+    check: HealthCheck,
+    onResult: ResultCallback,
+    persistence?: typeof KEEP_ALIVE,
+  ): ProbeAttempt {
     const host = canonicalHost(check.ip)
     if (isIP(host) === 0) return this.#resolve(check, onResult)
-    return this.#start(check, [host], checkTimeoutMs(check), onResult)
+    return this.#start(check, [host], checkTimeoutMs(check), onResult, persistence)
   }
 
   prepare({ checker: { type } }: HealthCheck): Promise<void> | undefined {
@@ -114,13 +118,16 @@ export class NetworkProber implements Prober {
     candidates: readonly string[],
     timeoutMs: number,
     onResult: ResultCallback,
+    persistence?: typeof KEEP_ALIVE,
   ): ProbeAttempt {
     const denials = candidates.map((address) => this.#policy.denialReason(address))
     const addresses = candidates.filter((_, index) => denials[index] === undefined)
     if (addresses.length === 0) return untriedAttempt(denials[0] ?? '', onResult)
     const endpoint = { host: canonicalHost(ip), addresses, port, timeoutMs }
     if (checker.type === 'TCP') return probeTcp(endpoint, onResult)
-    if (checker.type === 'HTTP') return probeHttp(endpoint, checker, onResult)
+    if (checker.type === 'HTTP') {
+      return probeHttp({ ...endpoint, keepsAlive: persistence === KEEP_ALIVE }, checker, onResult)
+    }
     const thread = this.#threadFor(checker.type)
     return thread.probe({ endpoint, checker, needsRole: reportsRole === true }, onResult)
   }

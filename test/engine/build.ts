@@ -42,7 +42,7 @@ export const DEFAULT_CONFIG_LIMITS: EngineSettings['configs'] = {
 export const HEALTH: HealthOptions = {
   expireInstances: true,
   emptyServiceMs: millis(60_000),
-  checks: { isEnabled: true, concurrentMax: 2_000, perSecondMax: 4_000 },
+  checks: { isEnabled: true, concurrentMax: 2_000, perSecondMax: 4_000, heldMax: 2_000 },
   keepWhenIsolated: true,
 }
 

@@ -515,13 +515,16 @@ function engineSettings(
   const { naming: limits, config } = settings
   const { expireInstances, emptyServiceMs } = limits
   const { checks: isEnabled, checksAtOnceMax: concurrentMax, checksPerSecondMax } = settings.health
-  const checkRate = { concurrentMax, perSecondMax: checksPerSecondMax }
+  const host = readHostFacts()
+  // Running checks may take half of the descriptors, and held connections a quarter.
+  const heldMax = Math.min(concurrentMax, Math.floor((host.descriptorsMax ?? Infinity) / 4))
+  const checkLimits = { concurrentMax, perSecondMax: checksPerSecondMax, heldMax }
   const isCalm = settings.health.keepWhenCutOff
   const health = {
     expireInstances,
     emptyServiceMs,
     keepWhenIsolated: isCalm,
-    checks: { isEnabled, ...checkRate },
+    checks: { isEnabled, ...checkLimits },
   }
   const { loginMs, consoleSession } = settings.access
   const { failOpen, groupAliases: groups, namespaceAliases: namespaces } = settings.dns
@@ -546,7 +549,7 @@ function engineSettings(
   }
   const records = {
     recordsMax: settings.dns.recordsMax,
-    memory: { ...readHostFacts(), serverBytes: settings.server.memoryBytes },
+    memory: { ...host, serverBytes: settings.server.memoryBytes },
     isUnlocked: settings.access.unlockRecords,
     transferKeys: [...settings.dns.tsigKeys.keys()],
   }

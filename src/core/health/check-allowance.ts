@@ -34,4 +34,11 @@ export class CheckAllowance {
     this.#tokens--
     this.#batchRoom--
   }
+
+  /** Takes tokens for requests that are no checks. Returns false if no token is left. */
+  spendExtra(count: number): boolean {
+    if (this.#tokens < 1) return false
+    this.#tokens -= count
+    return true
+  }
 }

@@ -23,8 +23,10 @@ export type CheckRequest =
    * unless the instance is a database, which every member checks.
    */
   | { readonly reason: 'opinion' }
-  /** The latest result contradicts the instance's health, and the next is needed at `dueAt`. */
+  /** The instance's health may be about to change, and the next result is needed at `dueAt`. */
   | { readonly reason: 'confirmation'; readonly dueAt: number }
+  /** The server has closed the held connection, so its process may have ended. */
+  | { readonly reason: 'hang_up' }
 
 export interface RequestFacts {
   readonly now: number
@@ -64,6 +66,9 @@ export function planRequest(request: CheckRequest, facts: RequestFacts): Request
       return facts.isOpinionQueued ? NONE : { action: 'queue' }
     case 'confirmation':
       return moveForward(request.dueAt, facts)
+    case 'hang_up':
+      // A running check either fails, or leaves a new connection that ends with the process too.
+      return facts.isRunning ? NONE : moveForward(facts.now, facts)
   }
 }
 

@@ -7,6 +7,7 @@ import type { Instance } from '../registry/instance.ts'
 import { FLAP_FAILURES, FLAP_WINDOW_MS } from '../registry/flapping.ts'
 import type { CheckVerdict } from './check-verdict.ts'
 import type { Finding } from './opinions.ts'
+import type { HangUp } from './restart.ts'
 
 /** The times of an instance's latest falls, oldest first, and only as many as show flapping. */
 export type Falls = readonly number[]
@@ -19,11 +20,18 @@ export interface FallFacts {
   readonly change: CheckVerdict['change']
   /** The instance before that change. */
   readonly instance: Pick<Instance, 'down'>
+  /** Set if the instance is restarting in place. See `restartOf`. */
+  readonly restart: HangUp | undefined
   readonly now: number
 }
 
-/** Returns an instance's falls after a verdict. A new reason for being down is no further fall. */
-export function fallsAfter(before: Falls, { result, change, instance, now }: FallFacts): Falls {
+/**
+ * Returns an instance's falls after a verdict. A new reason for being down is no further fall, and
+ * the return from a restart in place takes its fall back.
+ */
+export function fallsAfter(before: Falls, facts: FallFacts): Falls {
+  const { result, change, instance, restart, now } = facts
+  if (change === 'up' && restart !== undefined) return before.filter((at) => at < restart.at)
   const hasFallen = change === 'down' && instance.down === undefined
   return hasFallen && countsAsFlapping(result) ? [...before, now].slice(-FLAP_FAILURES) : before
 }

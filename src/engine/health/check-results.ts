@@ -20,6 +20,7 @@ import {
   type Finding,
   type Opinion,
 } from '../../core/health/opinions.ts'
+import { hangUpAfter, restartOf } from '../../core/health/restart.ts'
 import { admitResult, isUnwitnessed, routeResult } from '../../core/health/result-path.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
@@ -148,6 +149,7 @@ export class CheckResults {
     const { check, isConfirming } = target
     const tookMs = now - startedAt
     target.isConfirming = false
+    target.hangUp = hangUpAfter(target.hangUp, found, now)
     target.isUnwitnessed &&= target.isUnreached
     if (found.outcome !== 'untried') target.wasSlow = tookMs >= checkTimeoutMs(check) / 2
     this.#deps.targets.recordCertificate(target, found)
@@ -235,10 +237,12 @@ export class CheckResults {
     if (instance === undefined) return
     const { state, change } = judgeCheck(target.state, result, instance, thresholdsOf(check))
     target.state = state
-    target.falls = fallsAfter(target.falls, { result, change, instance, now: clock.now() })
+    const now = clock.now()
+    const restart = restartOf(target.hangUp, now)
+    target.falls = fallsAfter(target.falls, { result, change, instance, restart, now })
     if (change === 'up') this.commit(ref, instance, true)
     else if (change === 'down') this.commit(ref, instance, false, readFailure(result.error))
-    else this.#confirm(target, result, target.countedAt)
+    this.#confirm(target, result, target.countedAt)
   }
 
   /** Moves the next check forward if it has to confirm a result. It still waits for the limits. */
@@ -251,7 +255,9 @@ export class CheckResults {
     if (instance === undefined || target.isUnwitnessed || cutOff.excuses(startedAt)) return
     const now = clock.now()
     const isShortOfCpu = load?.isShortOfCpu === true
-    const delayMs = confirmationDelay(result, { check, instance, falls, isShortOfCpu, now })
+    const restart = restartOf(target.hangUp, now)
+    const facts = { check, instance, falls, restart, isShortOfCpu, now }
+    const delayMs = confirmationDelay(result, facts)
     if (delayMs === undefined) return
     runner.request(target, { reason: 'confirmation', dueAt: startedAt + delayMs })
   }

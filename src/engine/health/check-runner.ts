@@ -24,6 +24,7 @@ import type { Registry } from '../registry/registry.ts'
 import { CheckLateness } from './check-lateness.ts'
 import type { CheckCounts } from './check-metrics.ts'
 import { hasUntriedName, type CheckTargets, type ProbeTarget } from './check-targets.ts'
+import { HeldConnections } from './held-connections.ts'
 import { ProberStartup } from './prober-startup.ts'
 import { SingleCheck, untriedResult } from './single-check.ts'
 import type { SwitchStore } from './switches.ts'
@@ -45,6 +46,8 @@ export interface ProbeOptions {
   /** Maximum number of concurrent health checks. Further checks wait. */
   readonly concurrentMax: number
   readonly perSecondMax: number
+  /** Maximum number of connections that stay open between checks. */
+  readonly heldMax: number
 }
 
 /** One run of an instance's check. */
@@ -98,6 +101,7 @@ export class CheckRunner implements Disposable {
   readonly #queuedOpinions = new Set<ProbeTarget>()
   readonly #allowance: CheckAllowance
   readonly #startup: ProberStartup
+  readonly #held: HeldConnections
   #running = new Map<ProbeTarget, RunningCheck>()
   /** The running tests of unsaved checks. */
   readonly #tests = new Set<SingleCheck>()
@@ -110,6 +114,14 @@ export class CheckRunner implements Disposable {
     this.#schedule = new ProbeSchedule(deps.clock.now())
     this.#allowance = new CheckAllowance(options.perSecondMax)
     this.#startup = new ProberStartup(deps)
+    this.#held = new HeldConnections({
+      clock: deps.clock,
+      prober: deps.prober,
+      heldMax: options.heldMax,
+      isEnabled: () => deps.switches.current.healthCheckEnabled,
+      takeSpareRequests: (count) => this.#takeSpareRequests(count),
+      onHangUp: (target) => this.#onHangUp(target),
+    })
     this.lateness = new CheckLateness(deps, () =>
       Array.from(this.#queue.oldest(), ({ target, since }) => ({ ref: target.ref, since })),
     )
@@ -117,6 +129,10 @@ export class CheckRunner implements Disposable {
 
   get runningCount(): number {
     return this.#running.size
+  }
+
+  get heldCount(): number {
+    return this.#held.size
   }
 
   /** Schedules a target's first check. The caller must then call `arm`. */
@@ -195,10 +211,24 @@ export class CheckRunner implements Disposable {
     this.#timer?.[Symbol.dispose]()
     for (const { attempt } of this.#running.values()) attempt.abort()
     this.#running.clear()
+    this.#held[Symbol.dispose]()
   }
 
   get #freeSlots(): number {
     return this.#options.concurrentMax - this.#running.size - this.#tests.size
+  }
+
+  /** Lets a proof use the rate limit, unless checks are waiting or CPU time is short. */
+  #takeSpareRequests(count: number): boolean {
+    if (!this.#queue.isEmpty || this.#deps.load?.isShortOfCpu === true) return false
+    this.#allowance.beginBatch(this.#deps.clock.now())
+    return this.#allowance.spendExtra(count)
+  }
+
+  /** The process may have ended, or it has only closed an idle connection. A check tells which. */
+  #onHangUp(target: ProbeTarget): void {
+    target.hangUp = { at: this.#deps.clock.now(), refusals: 0 }
+    this.request(target, { reason: 'hang_up' })
   }
 
   #startNow(target: ProbeTarget, now: Millis): void {
@@ -328,7 +358,11 @@ export class CheckRunner implements Disposable {
 
   #probe(target: ProbeTarget, startedAt: Millis, path: CheckPath, isOpinion = false): void {
     const { clock, prober } = this.#deps
-    const attempt = prober.probe(target.check, (result) => this.#finish(run, result))
+    const onResult = (result: ProbeResult): void => this.#finish(run, result)
+    // Only the member that checks an instance regularly holds a connection to it.
+    const attempt = isOpinion
+      ? prober.probe(target.check, onResult)
+      : this.#held.probe(target, onResult)
     const endsAt = startedAt + checkTimeoutMs(target.check)
     const freeSlot = this.#queue.occupy(path)
     const at = clock.wall()

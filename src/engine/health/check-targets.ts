@@ -3,6 +3,7 @@ import { CheckLog } from '../../core/health/check-log.ts'
 import { healthCheckOf, isSameCheck, type ProbeResult } from '../../core/health/check.ts'
 import { NO_FALLS, type Falls } from '../../core/health/falls.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
+import type { HangUp } from '../../core/health/restart.ts'
 import { restartedState, UNDECIDED, type CheckState } from '../../core/health/check-verdict.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -46,6 +47,8 @@ export interface ProbeTarget extends ScheduledProbe {
   isUnwitnessed: boolean
   /** When this member's checks have lately made the instance unhealthy. */
   falls: Falls
+  /** The latest end of the held connection, while it may be part of a restart. */
+  hangUp: HangUp | undefined
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -241,6 +244,7 @@ export class CheckTargets {
       isConfirming: false,
       isUnwitnessed: false,
       falls: NO_FALLS,
+      hangUp: undefined,
       dueAt: 0,
       slot: undefined,
       isCancelled: false,

@@ -61,6 +61,7 @@ export interface InstanceCheckStatus {
 export interface ProbeStats {
   readonly targets: number
   readonly running: number
+  readonly held: number
   readonly isIsolated: boolean
   readonly results: Iterable<readonly [type: string, outcome: string, count: number]>
   readonly delays: CheckDelayHistogram
@@ -151,6 +152,7 @@ export class ProbeDriver implements Disposable {
     return {
       targets: this.#targets.size,
       running: this.#runner.runningCount,
+      held: this.#runner.heldCount,
       isIsolated: this.cutOff.isCutOff,
       results: this.#counts.results(),
       delays: this.#counts.delays,

@@ -43,6 +43,8 @@ test.each<[title: string, CheckRequest, Partial<RequestFacts>, RequestPlan]>([
     { action: 'move', dueAt: 10_000 },
   ],
   ['it never postpones a check', { reason: 'confirmation', dueAt: 13_500 }, {}, NONE],
+  ['a hang-up makes a check due', { reason: 'hang_up' }, {}, { action: 'move', dueAt: 10_000 }],
+  ['it needs none beside a running one', { reason: 'hang_up' }, RUNNING, NONE],
 ])('%s', (_, request, facts, plan) => {
   expect(planRequest(request, { ...IDLE, ...facts })).toEqual(plan)
 })

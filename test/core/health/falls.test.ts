@@ -8,6 +8,7 @@ const CRASH: FallFacts = {
   result: { outcome: 'failed', error: 'refused' },
   change: 'down',
   instance: instance(1),
+  restart: undefined,
   now: 9_000,
 }
 
@@ -18,6 +19,12 @@ test.each<[title: string, before: number[], Partial<FallFacts>, after: number[]]
   ['a failure that changes nothing is no fall', [1], { change: undefined }, [1]],
   ['a new reason for being down is no fall', [1], { instance: DOWN }, [1]],
   ['a return keeps the falls', [1], { result: PASSED, change: 'up', instance: DOWN }, [1]],
+  [
+    'the return from a restart takes back its own fall',
+    [1, 8_100],
+    { result: PASSED, change: 'up', instance: DOWN, restart: { at: 8_000, refusals: 3 } },
+    [1],
+  ],
 ])('%s', (_, before, facts, after) => {
   expect(fallsAfter(before, { ...CRASH, ...facts })).toEqual(after)
 })

@@ -74,7 +74,7 @@ test('an instance that keeps crashing leaves quickly, and returns at the steady 
 
 test('a server that is short of CPU time confirms a refusal, but no timeout', () => {
   const check = { checker: { type: 'TCP' }, ip: ONE.ip, port: ONE.port } as const
-  const facts = { check, instance: ONE, falls: [], isShortOfCpu: true, now: 0 }
+  const facts = { check, instance: ONE, falls: [], restart: undefined, isShortOfCpu: true, now: 0 }
   const delays = [REFUSED, LOST].map(({ finding }) => confirmationDelay(finding, facts))
   expect(delays).toEqual([250, undefined])
 })

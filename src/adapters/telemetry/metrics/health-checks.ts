@@ -17,6 +17,11 @@ export function declareCheckMetrics({
   gauge('cairn_check_targets', 'Instances that have health checks.', ({ targets }) => targets)
   gauge('cairn_checks_running', 'Health checks in progress.', ({ running }) => running)
   gauge(
+    'cairn_check_held_connections',
+    'Connections that stay open between HTTP checks, to notice a crash at once.',
+    ({ held }) => held,
+  )
+  gauge(
     'cairn_checks_cut_off',
     '1 while no checked host responds to any member, so Cairn may be isolated.',
     ({ isIsolated }) => Number(isIsolated),

@@ -156,7 +156,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/problems/list-names.ts'],
   },
   'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
-  'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
+  'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/health/restart.ts'] },
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },

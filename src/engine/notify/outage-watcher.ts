@@ -1,9 +1,12 @@
 import { isHealthy, instanceStatusOf } from '../../core/routing/instance-status.ts'
 import { causeOfChange } from '../../core/routing/cause.ts'
+import { healthCheckOf } from '../../core/health/check.ts'
+import { mayBeRestart } from '../../core/health/restart.ts'
 import { isIdleName, isIntendedLoss, isIntendedOutage } from '../../core/notify/extra-names.ts'
 import { FlapDetector } from '../../core/notify/flap-detector.ts'
 import type { EventNotification } from '../../core/notify/notification.ts'
 import { Outages, type OutageTransition } from '../../core/notify/outage-debouncer.ts'
+import { PossibleRestarts } from '../../core/notify/possible-restarts.ts'
 import {
   outageKey,
   readOutage,
@@ -49,6 +52,12 @@ interface PendingCheck {
   readonly before?: readonly NameStatus[] | undefined
 }
 
+/** The loss of a healthy instance. */
+interface Fall {
+  readonly instance: Instance
+  readonly details: ServiceEventDetails
+}
+
 interface OutageWatcherDeps {
   readonly registry: Registry
   readonly nameStatuses: StatusSource
@@ -65,6 +74,7 @@ export class OutageWatcher {
   readonly #deps: OutageWatcherDeps
   readonly #outages: Outages<ServiceEventDetails>
   readonly #flaps = new FlapDetector()
+  readonly #restarts = new PossibleRestarts<Fall>()
   readonly #pending = new Map<string, PendingCheck>()
   /** Outages that were ongoing at the last shutdown and may have ended since. */
   #restored: ServiceEventDetails[] = []
@@ -98,6 +108,7 @@ export class OutageWatcher {
   clear(): void {
     this.#restored = []
     this.#pending.clear()
+    this.#restarts.clear()
     this.#outages.clear()
   }
 
@@ -110,6 +121,9 @@ export class OutageWatcher {
     if (wasHealthy === isHealthyInstance(change.kind === 'instance_put' ? change.after : undefined))
       return
     const id = serviceId(ref)
+    if (!wasHealthy && before !== undefined) {
+      this.#restarts.recordReturn(`${id}\n${before.key}`, this.#deps.clock.now())
+    }
     if (!wasHealthy && !this.#outages.has(id) && !this.#hasExtraNames(ref)) return
     const error = change.kind === 'instance_put' ? change.after.failure : undefined
     const { ip, port, copiedFrom } = change.kind === 'instance_put' ? change.after : change.before
@@ -121,7 +135,7 @@ export class OutageWatcher {
       : earlier?.isIntended
     this.#queueCheck(id, { ...earlier, details, hasLoss: wasHealthy, isIntended })
     if (wasHealthy && before !== undefined)
-      this.#recordFailure(`${id}\n${before.key}`, before, details)
+      this.#onFall(`${id}\n${before.key}`, { instance: before, details })
   }
 
   onStatusChange(ref: ServiceRef, before?: readonly NameStatus[], isOld?: true): void {
@@ -142,6 +156,7 @@ export class OutageWatcher {
     const { clock } = this.#deps
     const oldest = clock.wall() - REMOVED_MS
     for (const [id, at] of this.#removedAt) if (at <= oldest) this.#outages.forget(id)
+    for (const [id, fall] of this.#restarts.takeLasting(clock.now())) this.#countFall(id, fall)
     this.#flaps.prune(clock.now())
     this.#emitter.schedule()
   }
@@ -222,7 +237,16 @@ export class OutageWatcher {
     this.#checker.schedule()
   }
 
-  #recordFailure(id: string, { ip, port }: Instance, details: ServiceEventDetails): void {
+  /** A fall that may be a restart in place counts only once the instance has stayed away. */
+  #onFall(id: string, fall: Fall): void {
+    const { registry, clock } = this.#deps
+    const settings = findService(registry.snapshot, fall.details)?.settings
+    const check = settings && healthCheckOf(fall.instance, settings)
+    if (mayBeRestart(check, fall.details.error)) this.#restarts.recordFall(id, fall, clock.now())
+    else this.#countFall(id, fall)
+  }
+
+  #countFall(id: string, { instance: { ip, port }, details }: Fall): void {
     if (!this.#flaps.recordFailure(id, this.#deps.clock.now())) return
     this.#deps.emit({ ...details, event: 'instance_flapping', instance: { ip, port } })
   }

@@ -64,11 +64,19 @@ function countConnections(): number {
   return Number(/^Tcp:(?: -?\d+){4} (\d+)/m.exec(readFileSync('/proc/net/snmp', 'utf8'))?.[1])
 }
 
-/** Listens on each instance's address, because a wildcard address would be open to the network. */
+/**
+ * Listens on each instance's address, because a wildcard address would be open to the network. Like
+ * most servers, an instance leaves a connection open if the request asks for that.
+ */
 function startTargets({ services }: Fleet, port: number): Promise<BenchProcess> {
   const program = `
-    const response = 'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: 0\\r\\n\\r\\n'
-    const serve = (socket) => socket.on('error', () => {}).once('data', () => socket.end(response))
+    const head = 'HTTP/1.1 200 OK\\r\\ncontent-length: 0\\r\\n'
+    const respond = (socket, request) => {
+      if (request.includes('keep-alive')) socket.write(head + '\\r\\n')
+      else socket.end(head + 'connection: close\\r\\n\\r\\n')
+    }
+    const serve = (socket) =>
+      socket.on('error', () => {}).once('data', (request) => respond(socket, request))
     for (const address of process.argv.slice(1))
       net.createServer(serve).listen(${port}, address.split(':')[0])`
   const command = [process.execPath, '-e', program, ...services.flat(), '127.0.0.1']

@@ -1,10 +1,9 @@
 import { Resolver } from 'node:dns/promises'
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { createServer, type Server, type Socket } from 'node:net'
 import { findFreePort, run, sleep } from '../process.ts'
-import { showProgress, type Comparison, type Contender } from './comparison.ts'
+import { CAIRN, showProgress, type Comparison, type Contender } from './comparison.ts'
 import { startBuild, startProgram } from './servers.ts'
+import { Target } from './target.ts'
 
 /** The instances that fail in each service. One more stays healthy, to prevent fail-open. */
 const VICTIMS = 20
@@ -12,15 +11,33 @@ const VICTIMS = 20
 const SPREAD_MS = 10_000
 const POLL_MS = 50
 const WAIT_MAX_MS = 60_000
-const RESPONSE = 'HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n'
+/** A restart takes nearly 5 s, because HAProxy does not notice one that takes less than 4 s. */
+const RESTART_MS = { min: 4_750, max: 5_000 }
 
-const FAULTS = [
-  { name: 'a crash, TCP check', type: 'tcp', hangs: false },
-  { name: 'a crash, HTTP check', type: 'http', hangs: false },
-  { name: 'a hang, HTTP check', type: 'http', hangs: true },
-] as const
+interface Fault {
+  readonly name: string
+  readonly type: 'tcp' | 'http'
+  /** A restart is a crash that ends after `RESTART_MS`. The others last until all have noticed. */
+  readonly kind: 'crash' | 'hang' | 'restart'
+  /** Whether the instances leave the connection of a check open if it asks for that. */
+  readonly keepsAlive: boolean
+}
 
-type Fault = (typeof FAULTS)[number]
+const FAULTS: readonly Fault[] = [
+  { name: 'a crash, TCP check', type: 'tcp', kind: 'crash', keepsAlive: false },
+  { name: 'a crash, HTTP check', type: 'http', kind: 'crash', keepsAlive: true },
+  {
+    name: 'a crash, HTTP check without keep-alive',
+    type: 'http',
+    kind: 'crash',
+    keepsAlive: false,
+  },
+  { name: 'a restart within 5 s, HTTP check', type: 'http', kind: 'restart', keepsAlive: true },
+  { name: 'a hang, HTTP check', type: 'http', kind: 'hang', keepsAlive: true },
+]
+
+/** The milliseconds that each checker has needed to follow a change, by the instance's address. */
+type Delays = ReadonlyMap<Checker, ReadonlyMap<string, number>>
 
 interface Service {
   readonly name: string
@@ -31,41 +48,6 @@ interface Service {
 interface Checker extends Contender {
   /** Returns the addresses that get traffic. */
   readonly readHealthy: () => Promise<readonly string[]>
-}
-
-/** An instance that can crash or hang. */
-class Target {
-  readonly ip: string
-  readonly port: number
-  #server: Server | undefined
-  /** The unanswered requests of an instance that hangs. */
-  #held: Socket[] | undefined
-
-  constructor(ip: string, port: number) {
-    this.ip = ip
-    this.port = port
-  }
-
-  async repair(): Promise<void> {
-    for (const socket of this.#held ?? []) socket.end(RESPONSE)
-    this.#held = undefined
-    if (this.#server !== undefined) return
-    this.#server = createServer((socket) => {
-      socket.on('error', () => socket.destroy())
-      socket.once('data', () => (this.#held ? this.#held.push(socket) : socket.end(RESPONSE)))
-    })
-    await once(this.#server.listen(this.port, this.ip), 'listening')
-  }
-
-  break({ hangs }: Pick<Fault, 'hangs'>): void {
-    if (hangs) this.#held = []
-    else this[Symbol.dispose]()
-  }
-
-  [Symbol.dispose](): void {
-    this.#server?.close()
-    this.#server = undefined
-  }
 }
 
 /**
@@ -81,7 +63,9 @@ export async function compareReactions(comparison: Comparison): Promise<void> {
   const services = faults.flatMap((fault, f) =>
     Array.from({ length: rounds }, (_, round): Service => {
       const ips = Array.from({ length: isTiny ? 3 : VICTIMS + 1 }, (__, i) => i + 1)
-      const targets = ips.map((i) => stack.use(new Target(`127.${2 + f}.${round}.${i}`, port)))
+      const targets = ips.map((i) =>
+        stack.use(new Target(`127.${2 + f}.${round}.${i}`, port, fault.keepsAlive)),
+      )
       return { name: `s${f}-${round}`, fault, targets }
     }),
   )
@@ -97,18 +81,98 @@ export async function compareReactions(comparison: Comparison): Promise<void> {
   // Consul runs an instance's first check within its interval.
   await sleep(isTiny ? 0 : 1.5 * SPREAD_MS)
 
-  for (const isRepair of [false, true]) {
-    showProgress(isRepair ? 'Repairing the instances' : 'Breaking the instances')
-    const delays = await timeChanges(services, checkers, isRepair, isTiny ? 0 : SPREAD_MS)
+  const spreadMs = isTiny ? 0 : SPREAD_MS
+  const lasting = services.filter(({ fault }) => fault.kind !== 'restart')
+  showProgress('Breaking the instances')
+  record(comparison, 'Out', lasting, await timeChanges(lasting, checkers, false, spreadMs))
+  // Cairn must not take any of these faults for a restart.
+  if (lasting.length > 0) await sleep(spreadMs)
+  showProgress('Repairing the instances')
+  record(comparison, 'Back', lasting, await timeChanges(lasting, checkers, true, spreadMs))
+  const restarting = services.filter(({ fault }) => fault.kind === 'restart')
+  if (restarting.length === 0) return
+  showProgress('Restarting the instances')
+  record(comparison, 'Back', restarting, await timeRestarts(restarting, checkers, spreadMs))
+}
+
+/** Records the mean of each round, and notes the mean of all faults. */
+function record(
+  comparison: Comparison,
+  direction: 'Out' | 'Back',
+  services: readonly Service[],
+  delays: Delays,
+): void {
+  for (const [fault, rounds] of Map.groupBy(services, (service) => service.fault)) {
+    const row = `${direction} after ${fault.name}`
+    const secondsByChecker = new Map<string, readonly number[]>()
     for (const [{ server }, delayOf] of delays) {
-      for (const { fault, targets } of services) {
-        const all = targets.slice(1).map(({ ip }) => delayOf.get(ip) ?? NaN)
-        const value = all.reduce((sum, ms) => sum + ms) / all.length / 1_000
-        const row = `${isRepair ? 'Back' : 'Out'} after ${fault.name}`
-        comparison.record(server, { row, value, unit: ' s' })
+      const seconds = rounds.map((service) => readSeconds(service, delayOf))
+      for (const round of seconds.filter(({ length }) => length > 0))
+        comparison.record(server, { row, value: mean(round), unit: ' s' })
+      secondsByChecker.set(server.name, seconds.flat())
+    }
+    comparison.note(`${row}: ${describeMeans(secondsByChecker)}`)
+  }
+}
+
+/** Leaves out a restart that the checker has not noticed. It must have noticed any other fault. */
+function readSeconds({ fault, targets }: Service, delayOf: ReadonlyMap<string, number>): number[] {
+  const all = targets.slice(1).map(({ ip }) => (delayOf.get(ip) ?? NaN) / 1_000)
+  return fault.kind === 'restart' ? all.filter(Number.isFinite) : all
+}
+
+/** Describes each mean, as in `Cairn 0.12 s (100 faults)`, and compares Cairn's with HAProxy's. */
+function describeMeans(secondsByChecker: ReadonlyMap<string, readonly number[]>): string {
+  const means = Array.from(secondsByChecker, ([name, seconds]) =>
+    seconds.length === 0
+      ? `${name} noticed no fault`
+      : `${name} ${mean(seconds).toFixed(2)} s (mean of ${seconds.length} faults)`,
+  )
+  const meanOf = (name: string): number => mean(secondsByChecker.get(name) ?? [])
+  const ratio = meanOf(CAIRN) / meanOf('HAProxy')
+  const comparison = Number.isFinite(ratio) ? ` Cairn ÷ HAProxy: ${ratio.toFixed(3)}.` : ''
+  return `${means.join(', ')}.${comparison}`
+}
+
+function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length
+}
+
+/**
+ * Restarts the victims. Returns the milliseconds from the opening of each port until a checker has
+ * taken the instance back, if that checker has taken it out at all.
+ */
+async function timeRestarts(
+  services: readonly Service[],
+  checkers: readonly Checker[],
+  spreadMs: number,
+): Promise<Delays> {
+  const victims = services.flatMap(({ targets }) => targets.slice(1))
+  const openedAt = new Map<string, number>()
+  const restarts = victims.map(async (target) => {
+    await sleep(Math.random() * spreadMs)
+    target.crash()
+    await sleep(RESTART_MS.min + Math.random() * (RESTART_MS.max - RESTART_MS.min))
+    await target.repair()
+    openedAt.set(target.ip, performance.now())
+  })
+  const deadline = performance.now() + WAIT_MAX_MS
+  const watch = async (checker: Checker): Promise<[Checker, Map<string, number>]> => {
+    const delays = new Map<string, number>()
+    const out = new Set<string>()
+    while (openedAt.size < victims.length || out.size > 0) {
+      if (performance.now() > deadline) throw new Error(`${checker.server.name} kept one out`)
+      await sleep(POLL_MS)
+      const healthy = new Set(await checker.readHealthy())
+      for (const { ip } of victims) {
+        if (!healthy.has(ip)) out.add(ip)
+        else if (out.delete(ip)) delays.set(ip, performance.now() - (openedAt.get(ip) ?? NaN))
       }
     }
+    return [checker, delays]
   }
+  const [delays] = await Promise.all([Promise.all(checkers.map(watch)), ...restarts])
+  return new Map(delays)
 }
 
 /** Breaks or repairs the victims, and returns the milliseconds until each checker has followed. */
@@ -117,13 +181,14 @@ async function timeChanges(
   checkers: readonly Checker[],
   isRepair: boolean,
   spreadMs: number,
-): Promise<ReadonlyMap<Checker, ReadonlyMap<string, number>>> {
+): Promise<Delays> {
   const changedAt = new Map<string, number>()
   const changes = services.flatMap(({ fault, targets }) =>
     targets.slice(1).map(async (target) => {
       await sleep(Math.random() * spreadMs)
       if (isRepair) await target.repair()
-      else target.break(fault)
+      else if (fault.kind === 'hang') target.hang()
+      else target.crash()
       changedAt.set(target.ip, performance.now())
     }),
   )

@@ -1,16 +1,14 @@
 // Keeps TCP checks from making MySQL or MariaDB block Cairn's host.
 //
 // These servers count each connection that ends during the handshake, and block a host after 100
-// (`max_connect_errors`). They do not count a refused login. So once a TCP check on MySQL's port
-// has passed, Cairn waits for the server's greeting, and logs in as a user who does not exist.
-// Cairn sends nothing to a program that does not greet as MySQL does.
+// (`max_connect_errors`). They do not count a refused login. So once a TCP check has passed, Cairn
+// answers the server's greeting, and logs in as a user who does not exist. Cairn sends nothing to a
+// program that does not greet as MySQL does. `MysqlServers` decides how long a check waits.
 //
 // TCP checks run on the main thread, which must not load the database driver. The few packets of a
 // login without a password are therefore written here.
 
 import type { Socket } from 'node:net'
-
-export const MYSQL_PORT = 3306
 
 /**
  * Well-formed but wrong replies for the login plugins that checks do not support, by the length of
@@ -38,45 +36,29 @@ const COM_QUIT = Buffer.of(1)
 /** The server's log shows this name, so it says where the login comes from. */
 const USER = 'cairn-tcp-check'
 
-/** How long a program that does not greet keeps the connection. */
-const GREETING_MS = 2_000
+/** How long Cairn listens for a greeting. */
+export const GREETING_MS = 2_000
 /**
  * How long Cairn waits for the refusal. A server may delay repeated failed logins, and closing the
  * connection would not end its wait. New logins would then use up its connections.
  */
 const LOGIN_MS = 15 * 60_000
-/** Beyond these numbers of open handshakes, a check closes its connection at once. */
-const OPEN_MAX = { perServer: 8, total: 1_000 } as const
 /** A login takes at most four packets of the server, each of about 100 bytes. */
 const RESPONSE_BYTES_MAX = 1_024
 
-/** Finishes the handshakes of TCP checks, over a bounded number of connections. */
-export class MysqlHandshakes {
-  readonly #openByServer = new Map<string, number>()
-  #open = 0
-
-  /** Takes over a connected socket, and closes it after the handshake. */
-  finish(socket: Socket): void {
-    const server = socket.remoteAddress ?? ''
-    const open = this.#openByServer.get(server) ?? 0
-    if (open >= OPEN_MAX.perServer || this.#open >= OPEN_MAX.total) return void socket.destroy()
-    this.#count(server, 1)
-    socket.once('close', () => this.#count(server, -1))
-    failLogin(socket)
-  }
-
-  #count(server: string, change: number): void {
-    const open = (this.#openByServer.get(server) ?? 0) + change
-    if (open === 0) this.#openByServer.delete(server)
-    else this.#openByServer.set(server, open)
-    this.#open += change
-  }
-}
-
-/** Answers the server's packets until it refuses the login, and then closes the socket. */
-function failLogin(socket: Socket): void {
+/**
+ * Answers the server's packets until it refuses the login, and then closes the socket. If there is
+ * no greeting within `waitMs`, Cairn closes its side, and only listens for one. Calls `onKnown`
+ * once, as soon as the server has shown itself to be MySQL, or else when the socket has closed.
+ */
+export function failLogin(
+  socket: Socket,
+  waitMs: number,
+  onKnown: (isMysql: boolean) => void,
+): void {
   const closeAfter = (ms: number): NodeJS.Timeout => setTimeout(() => socket.destroy(), ms).unref()
   let timer = closeAfter(GREETING_MS)
+  const waitTimer = setTimeout(() => socket.end(), waitMs).unref()
   let unread = Buffer.alloc(0)
   let hasGreeted = false
   /** The lengths of the replies that the server's login plugin still expects. */
@@ -85,14 +67,18 @@ function failLogin(socket: Socket): void {
   const onPacket = (payload: Buffer, sequence: number): void => {
     const reply = (answer: Buffer): void => void socket.write(toPacket(answer, sequence + 1))
     if (!hasGreeted) {
-      if (sequence !== 0 || payload[0] !== PROTOCOL) return void socket.destroy()
+      if (sequence !== 0 || !isFromMysql(payload)) return void socket.destroy()
       hasGreeted = true
+      onKnown(true)
+      if (payload[0] === PACKET.ERROR || !socket.writable) return void socket.destroy()
+      clearTimeout(waitTimer)
       clearTimeout(timer)
       timer = closeAfter(LOGIN_MS)
       // Without keepalive, the connections to a host that has lost power would use up its limit.
       socket.setKeepAlive(true, GREETING_MS)
       return reply(createLogin())
     }
+    if (!socket.writable) return
     // A server with an anonymous account accepts the login.
     if (payload[0] === PACKET.OK) return void socket.end(toPacket(COM_QUIT, 0))
     if (payload[0] === PACKET.SWITCH_PLUGIN) replyLengths = listReplyLengths(payload)
@@ -101,11 +87,15 @@ function failLogin(socket: Socket): void {
     else reply(Buffer.alloc(length))
   }
 
-  socket.unref().once('close', () => clearTimeout(timer))
+  socket.unref().once('close', () => {
+    clearTimeout(waitTimer)
+    clearTimeout(timer)
+    if (!hasGreeted) onKnown(false)
+  })
   socket.on('data', (chunk: Buffer) => {
     if (socket.bytesRead > RESPONSE_BYTES_MAX) return void socket.destroy()
     unread = Buffer.concat([unread, chunk])
-    while (socket.writable && unread.length >= HEAD_BYTES) {
+    while (!socket.destroyed && unread.length >= HEAD_BYTES) {
       const end = HEAD_BYTES + unread.readUIntLE(0, 3)
       if (end > RESPONSE_BYTES_MAX) return void socket.destroy()
       if (unread.length < end) return
@@ -113,6 +103,17 @@ function failLogin(socket: Socket): void {
       unread = unread.subarray(end)
     }
   })
+}
+
+/**
+ * Returns true if a connection's first packet is a greeting, which has the protocol version and
+ * then the server's version as text. A server without a free connection sends an error instead.
+ */
+function isFromMysql(payload: Buffer): boolean {
+  if (payload[0] === PACKET.ERROR) return true
+  const versionEnd = payload.indexOf(0)
+  if (payload[0] !== PROTOCOL || versionEnd < 0) return false
+  return /^[ -~]+$/.test(payload.toString('latin1', 1, versionEnd))
 }
 
 /** Returns the payload `HandshakeResponse41` for a login without a password. */

@@ -1,18 +1,12 @@
 import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
-import { NAME_DENIED } from '../../core/health/opinions.ts'
 import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
 import { KEEP_ALIVE, type ProbeAttempt, type EngineClock, type Prober } from '../../engine/ports.ts'
 import { HostResolver, type HostLookup } from '../resolver/host-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
 import type { ResultCallback } from './endpoint.ts'
 import { probeHttp } from './http.ts'
-import {
-  isConnectionDue,
-  judgeDeniedName,
-  LastAddresses,
-  type KnownHost,
-} from './last-addresses.ts'
+import { judgeDeniedName, LastAddresses } from './last-addresses.ts'
 import { ProbeThread } from './probe-thread.ts'
 import { probeTcp } from './tcp.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -91,18 +85,13 @@ export class NetworkProber implements Prober {
   /** Connects without sending credentials, because the addresses may belong to another host now. */
   #connectToLast(
     check: HealthCheck,
-    known: KnownHost,
+    addresses: readonly string[],
     timeoutMs: number,
     onResult: ResultCallback,
   ): ProbeAttempt {
-    const report = (result: ProbeResult): void => {
-      if (result.error === NAME_DENIED) known.survivals++
-      onResult(result)
-    }
-    if (!isConnectionDue(check, known)) return untriedAttempt(NAME_DENIED, report)
     const tcp: HealthCheck = { ...check, checker: { type: 'TCP' } }
-    const attempt = this.#start(tcp, known.addresses, timeoutMs, (result) =>
-      report(judgeDeniedName(result)),
+    const attempt = this.#start(tcp, addresses, timeoutMs, (result) =>
+      onResult(judgeDeniedName(result)),
     )
     return { abort: () => judgeDeniedName(attempt.abort()) }
   }

@@ -75,34 +75,31 @@ test.each([
   })
 })
 
-test.each<[HealthCheck['checker'], number]>([
-  [{ type: 'REDIS', user: '', password: 'secret' }, 8],
-  [{ type: 'MYSQL', user: '', password: '', command: '' }, 4],
-])(
-  'a denied name is judged by its last address, which gets no data: %j',
-  async (checker, count) => {
-    const denial = { addresses: [], isDenied: true }
-    let lookup: HostLookup = denial
-    const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
-    const prober = new NetworkProber(settings, new SimClock(), { lookUp: async () => lookup })
-    const check = { ...tcp(await listen(), 'db.test'), checker }
-    const received: number[] = []
-    servers[0]?.on('connection', (socket) =>
-      socket.resume().on('close', () => received.push(socket.bytesRead)),
-    )
-    const errorAfter = (next: HostLookup, run: HealthCheck = check): Promise<string> => {
-      lookup = next
-      return new Promise((resolve) => void prober.probe(run, ({ error }) => resolve(error)))
-    }
-    expect(await errorAfter(denial)).toBe('unknown_name')
-    expect(await errorAfter({ addresses: ['127.0.0.1'] }, tcp(check.port, 'db.test'))).toBe('')
-    for (let i = 0; i < 8; i++) expect(await errorAfter(denial)).toBe('name_denied')
-    await eventually(() => expect(received).toEqual(Array(1 + count).fill(0)))
-    await Promise.all(servers.splice(0).map((server) => once(server.close(), 'close')))
-    expect(await errorAfter({ addresses: [] })).toBe('unknown_name')
-    for (let i = 0; i < 3; i++) expect(await errorAfter(denial)).toBe('name_not_found')
-  },
-)
+test.each<HealthCheck['checker']>([
+  { type: 'REDIS', user: '', password: 'secret' },
+  { type: 'MYSQL', user: '', password: '', command: '' },
+])('a denied name is judged by its last address, which gets no data: %j', async (checker) => {
+  const denial = { addresses: [], isDenied: true }
+  let lookup: HostLookup = denial
+  const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
+  const prober = new NetworkProber(settings, new SimClock(), { lookUp: async () => lookup })
+  const check = { ...tcp(await listen(), 'db.test'), checker }
+  const received: number[] = []
+  servers[0]?.on('connection', (socket) =>
+    socket.resume().on('close', () => received.push(socket.bytesRead)),
+  )
+  const errorAfter = (next: HostLookup, run: HealthCheck = check): Promise<string> => {
+    lookup = next
+    return new Promise((resolve) => void prober.probe(run, ({ error }) => resolve(error)))
+  }
+  expect(await errorAfter(denial)).toBe('unknown_name')
+  expect(await errorAfter({ addresses: ['127.0.0.1'] }, tcp(check.port, 'db.test'))).toBe('')
+  for (let i = 0; i < 8; i++) expect(await errorAfter(denial)).toBe('name_denied')
+  await eventually(() => expect(received).toEqual(Array(9).fill(0)))
+  await Promise.all(servers.splice(0).map((server) => once(server.close(), 'close')))
+  expect(await errorAfter({ addresses: [] })).toBe('unknown_name')
+  for (let i = 0; i < 3; i++) expect(await errorAfter(denial)).toBe('name_not_found')
+})
 
 test('slow name resolution is not counted as a failure of the instance', async () => {
   const clock = new SimClock()

@@ -58,9 +58,6 @@ export const adminTexts = defineTexts(
     addInstance: 'Add instance',
     addTitle: 'Add a persistent instance',
     addDetail: 'The instance needs no client, and stays registered until you remove it.',
-    checkFirst:
-      'For MySQL on a port other than 3306, set up the health check first. Until then Cairn ' +
-      'makes a TCP check every second, and MySQL blocks a host after 100 of those by default.',
     add: 'Add',
     host: 'IP address or host name',
     port: 'Port',
@@ -107,9 +104,6 @@ export const adminTexts = defineTexts(
     addInstance: '添加实例',
     addTitle: '添加持久化实例',
     addDetail: '持久化实例不需要客户端，手动移除前一直保留。',
-    checkFirst:
-      '如果 MySQL 的端口不是 3306，请先配置健康检查。在此之前 Cairn 每秒做一次 TCP 检查，' +
-      'MySQL 默认会在 100 次后封禁来源主机。',
     add: '添加',
     host: 'IP 或主机名',
     port: '端口',

@@ -77,7 +77,6 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       {...{ save, onClose }}
     >
       <p class="quiet">{texts.addDetail}</p>
-      {service.usesRoles && !service.hasRoleCheck && <p class="note warn">{texts.checkFirst}</p>}
       <InstanceFields port={usualPort} />
       <fieldset class="field-group">
         <legend>{serviceTexts().metadata}</legend>

@@ -79,7 +79,6 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       <NewCheck form={form} onChange={setForm} usesRoles={isDatabase} />
       <CheckboxField label={texts.followPrimary} checked={isDatabase} onChange={setDatabase} />
       {isDatabase && <p class="quiet">{serviceTexts().noPromotion}</p>}
-      {isDatabase && form.type === 'tcp' && <p class="note warn">{texts.checkFirst}</p>}
       <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
       <ThresholdField value={0} />
     </FormDialog>

@@ -422,7 +422,7 @@ export function createEngine(
   const returnChecks = new ReturnChecks({ registry, trials, health, clock })
   const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }
   const hostDrains = new HostDrains(hostDrainDeps)
-  const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials, gaps: probes.gaps }
+  const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials }
   const releases = new Releases({ ...changeDeps, copy: ports.copy }, settings.releasesMax ?? 100)
   return {
     registry,

@@ -29,6 +29,14 @@ export function needsOpinions({ outcome, error }: Finding): boolean {
   return outcome !== 'passed' && error !== FORBIDDEN && error !== 'too_many_on_host'
 }
 
+/**
+ * Returns true if the settings do not let a check run, which makes its instance like one without a
+ * check. After any other check that could not run, the instance has not passed.
+ */
+export function isNotAllowed({ outcome, error }: Finding): boolean {
+  return outcome === 'untried' && (error === FORBIDDEN || error === 'checks_disabled')
+}
+
 /** Returns the finding that counts, which is that of the check that got furthest. */
 export function weighOpinions(own: Finding, opinions: readonly Finding[]): Finding {
   const { outcome, error } = opinions.reduce(

@@ -1,5 +1,5 @@
 import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
-import type { Finding } from '../../core/health/opinions.ts'
+import { isNotAllowed, type Finding } from '../../core/health/opinions.ts'
 import { describeFailure } from '../../core/registry/check-failures.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
@@ -31,7 +31,8 @@ interface Deps {
  *
  * One failed check makes such an instance unhealthy, on every member, before its drain ends. That
  * costs nothing while it has no traffic. From there on the usual rules apply, so fail-open covers
- * it, and it is back when it has passed enough checks.
+ * it, and it is back when it has passed enough checks. A check that cannot run is no evidence
+ * against the instance, so the instance keeps its health, but it is not ready either.
  */
 export class ReturnChecks {
   readonly #deps: Deps
@@ -105,6 +106,8 @@ export class ReturnChecks {
     if (finding !== undefined && hasFailed(finding))
       return `its check fails: ${describeFailure(finding.error) ?? finding.error}`
     if (hasCheck && finding === undefined) return 'Cairn was too busy to check it'
+    if (finding?.outcome === 'untried' && !isNotAllowed(finding))
+      return `Cairn cannot run its check: ${describeFailure(finding.error) ?? finding.error}`
     return instance.healthy ? undefined : 'it is not healthy yet'
   }
 

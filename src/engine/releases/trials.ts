@@ -12,20 +12,18 @@ import {
   thresholdsOf,
   type HealthCheck,
 } from '../../core/health/check.ts'
-import { FORBIDDEN, type Finding } from '../../core/health/opinions.ts'
+import { isNotAllowed, type Finding } from '../../core/health/opinions.ts'
 import { passwordOf } from '../../core/registry/checkers/checker.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { CheckGaps } from '../health/check-gaps.ts'
 import type { CheckTrials } from '../health/check-trials.ts'
 import type { Forecast, ServicePlan } from './service-plan.ts'
 
 export interface TrialDeps {
   readonly trials: Pick<CheckTrials, 'run' | 'hurry' | 'vouch'>
-  readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly audit: Pick<Audit, 'log'>
 }
 
@@ -43,9 +41,6 @@ interface DueTrial {
   readonly candidate: RolloutCandidate
   readonly trial: Trial
 }
-
-/** The errors of a check that the settings do not let run. */
-const NOT_ALLOWED: ReadonlySet<string> = new Set([FORBIDDEN, 'checks_disabled'])
 
 export class Trials {
   readonly #deps: TrialDeps
@@ -131,13 +126,9 @@ export class Trials {
   }
 
   #record({ ref, candidate, trial }: DueTrial, finding: Finding): void {
-    const { gaps, trials } = this.#deps
+    const { trials } = this.#deps
     const { key, healthy } = candidate.instance
-    // A host name that does not resolve fails, unless the scheduled checks cannot try it either.
-    const cannotRun =
-      finding.outcome === 'untried' &&
-      (NOT_ALLOWED.has(finding.error) || gaps.isUnchecked(ref, key))
-    if (cannotRun) {
+    if (isNotAllowed(finding)) {
       trial.state = uncheckedTrial(finding.error)
       return
     }

@@ -82,6 +82,21 @@ test('with ifReady, an instance keeps its drain until it is healthy and passes',
   expect(await send(http, undrain)).toMatchObject({ drain: 'undrained', awaited: [] })
 })
 
+test.each([
+  ['emfile', 'kept', [{ name: 'web', reason: 'Cairn cannot run its check: emfile' }], FIRST],
+  ['network_not_allowed', 'undrained', [], `${FIRST} ${IP}:80/DEFAULT+`],
+])(
+  'with ifReady, a check that ends with %s leaves the drain %s',
+  async (error, drain, awaited, hosts) => {
+    await using http = await start(false)
+    await send(http, `POST instance/drain?${WHO}`)
+    http.prober.targets.set(`${IP}:80`, { afterMs: 1, finding: { outcome: 'untried', error } })
+    const response = await send(http, `DELETE instance/drain?${WHO}&ifReady=true`)
+    expect(response).toMatchObject({ drain, awaited })
+    expect(await http.hosts('serviceName=web')).toBe(hosts)
+  },
+)
+
 test('one failed check does not take out an instance that has traffic', async () => {
   await using http = await start(false)
   http.prober.targets.set(`${IP}:80`, REFUSED)

@@ -1,8 +1,9 @@
 import { isIP } from 'node:net'
 import { checkTimeoutMs, type HealthCheck, type ProbeResult } from '../../core/health/check.ts'
+import { NAME_NOT_FOUND } from '../../core/health/opinions.ts'
 import { checkTypeOf } from '../../core/registry/checkers/check-types.ts'
 import { KEEP_ALIVE, type ProbeAttempt, type EngineClock, type Prober } from '../../engine/ports.ts'
-import { HostResolver, type HostLookup } from '../resolver/host-resolver.ts'
+import type { CheckLookup, CheckResolver } from './check-resolver.ts'
 import { ProbeEgressPolicy, type ProbeEgressSettings } from './egress-policy.ts'
 import type { ResultCallback } from './endpoint.ts'
 import { probeHttp } from './http.ts'
@@ -14,8 +15,6 @@ import { canonicalHost } from '../../kernel/address.ts'
 /** A check is not started if name resolution has left it less than this share of its timeout. */
 const TIME_LEFT_MIN = 0.2
 
-type CheckResolver = Pick<HostResolver, 'lookUp'>
-
 /**
  * Runs health checks, subject to the egress policy. Each check reports at most one result, and
  * never synchronously.
@@ -23,7 +22,7 @@ type CheckResolver = Pick<HostResolver, 'lookUp'>
 export class NetworkProber implements Prober {
   readonly #policy: ProbeEgressPolicy
   readonly #clock: Pick<EngineClock, 'now'>
-  readonly #resolver: CheckResolver
+  readonly #resolver: Pick<CheckResolver, 'lookUp'>
   readonly #lastAddresses = new LastAddresses()
   /** Databases have their own thread, so that many HTTPS checks cannot make roles expire. */
   readonly #databaseThread = new ProbeThread('databases')
@@ -32,7 +31,7 @@ export class NetworkProber implements Prober {
   constructor(
     settings: ProbeEgressSettings,
     clock: Pick<EngineClock, 'now'>,
-    resolver: CheckResolver = new HostResolver(clock),
+    resolver: Pick<CheckResolver, 'lookUp'>,
   ) {
     this.#policy = new ProbeEgressPolicy(settings, clock)
     this.#clock = clock
@@ -63,17 +62,19 @@ export class NetworkProber implements Prober {
     const endsAt = this.#clock.now() + timeoutMs
     let attempt: ProbeAttempt | undefined
     let isAborted = false
-    const onResolved = ({ addresses, isDenied }: HostLookup): void => {
+    const onResolved = ({ addresses, isDenied, isOwn }: CheckLookup): void => {
       if (addresses.length > 0) this.#lastAddresses.remember(check, addresses)
       if (isAborted) return
       const leftMs = endsAt - this.#clock.now()
       const hasTime = leftMs >= timeoutMs * TIME_LEFT_MIN
       const known = isDenied === true ? this.#lastAddresses.find(check) : undefined
       if (hasTime && addresses.length > 0) attempt = this.#start(check, addresses, leftMs, onResult)
+      else if (isOwn === true && addresses.length === 0)
+        attempt = untriedAttempt(NAME_NOT_FOUND, onResult)
       else if (hasTime && known) attempt = this.#connectToLast(check, known, leftMs, onResult)
       else attempt = untriedAttempt('unknown_name', onResult)
     }
-    void this.#resolver.lookUp(check.ip).then(onResolved)
+    void this.#resolver.lookUp(check.ip, timeoutMs).then(onResolved)
     return {
       abort() {
         isAborted = true

@@ -10,7 +10,7 @@ import { expandName, parseHosts, parseSearchRules, type SearchRules } from './ho
 const RELOAD_MS = 5_000
 const QUERY_OPTIONS = { timeout: 1_000, tries: 2 }
 /** How long to wait for AAAA records once A records have arrived (compare RFC 8305 §3). */
-const RESOLUTION_DELAY_MS = 50
+export const RESOLUTION_DELAY_MS = 50
 /** Maximum number of names that are being resolved. Further lookups fail at once. */
 const LOOKUPS_MAX = 2_000
 /** Maximum number of addresses per name and address family. */
@@ -157,7 +157,8 @@ function codeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined
 }
 
-function limitAddresses(addresses: readonly string[]): readonly string[] {
+/** Returns the distinct addresses that a connection may try, IPv4 first. */
+export function limitAddresses(addresses: readonly string[]): readonly string[] {
   const unique = [...new Set(addresses)]
   return [4, 6].flatMap((family) =>
     unique.filter((address) => isIP(address) === family).slice(0, ADDRESSES_MAX),

@@ -14,6 +14,9 @@ import type { TlsFiles } from '../../adapters/tls/tls-files.ts'
 import type { TransferThread } from '../../adapters/dns/transfer/transfer-thread.ts'
 import { ZoneFiles, type ZoneSource } from '../../adapters/dns/zone-files.ts'
 import type { DnsStats } from '../../adapters/telemetry/metrics/dns-stats.ts'
+import type { OwnDns } from '../../adapters/probes/check-resolver.ts'
+import { HostAnswers } from '../../core/dns/explain/host-answers.ts'
+import type { ResponderSettings } from '../../core/dns/answer/responder.ts'
 import { makeNameAliases, type NameAliases } from '../../core/dns/answer/name-variants.ts'
 import type { DnsMember } from '../../core/dns/compile/members.ts'
 import { ZoneTable } from '../../core/dns/compile/zone-table.ts'
@@ -39,6 +42,7 @@ import { openTlsFiles } from './listener-tls.ts'
 import { dnsPorts, dnsWorkerConfig, zoneTableSettings } from './dns/settings.ts'
 import { DnsForwarding } from './dns/forwarding.ts'
 import { NetworkFollower } from './dns/network-follower.ts'
+import { createOwnDns } from './dns/own-dns.ts'
 import { transferAccess } from './dns/transfer-acl.ts'
 import { countSecondaries, createTransfers } from './dns/transfer.ts'
 import { readDnsStats } from './dns/metrics-source.ts'
@@ -79,6 +83,7 @@ export class DnsSubsystem {
   /** The answer policies by namespace ID. `NamespaceSettings` changes the map in place. */
   readonly policies: Map<string, NamespacePolicy> = new Map()
   readonly explainer: Explainer
+  readonly forChecks: OwnDns
   readonly history: DnsTimeSeries
   readonly network: HostNetwork
   readonly callers: CallerKeeper
@@ -100,6 +105,7 @@ export class DnsSubsystem {
   #warming: 'no' | 'names' | undefined = 'no'
   #complete: keyof typeof COMPLETENESS = 'always'
   #hasLoadedZones = false
+  #hasStarted = false
   /** Until `trackCompleteness` is called, a member of a cluster has not heard its peers. */
   #mayHaveOldData: () => boolean
 
@@ -167,25 +173,30 @@ export class DnsSubsystem {
     workers.onServiceWithheld = (client) => visibility.recordRefusal(client)
     this.#follower = new NetworkFollower(settings, { ...deps, visibility })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
-    const exempt = settings.dns.rrlExempt.map(({ text }) => text)
-    this.explainer = this.#createExplainer(memory, shared.responder, exempt)
+    const responder = this.#withLiveSettings(shared.responder, settings.dns)
+    const rng = new SeededRng(randomBytes(4).readInt32LE(0))
+    this.explainer = new Explainer(memory, responder, rng)
+    this.forChecks = this.#createOwnDns(new HostAnswers(memory, responder, rng))
   }
 
-  /** The explainer computes answers as the workers do, but outside them. */
-  #createExplainer(
-    memory: TableMemory,
+  #createOwnDns(answers: HostAnswers): OwnDns {
+    const { forwarding, workers } = this
+    return createOwnDns({ answers, forwarding, workers, hasStarted: () => this.#hasStarted })
+  }
+
+  /** Returns the settings with which this thread computes answers as the workers do. */
+  #withLiveSettings(
     settings: DnsWorkerData['responder'],
-    exempt: readonly string[],
-  ): Explainer {
-    const rng = new SeededRng(randomBytes(4).readInt32LE(0))
+    { rrlExempt }: Settings['dns'],
+  ): ResponderSettings {
     const live = {
       nameAliases: this.#aliases,
       forwardedDomains: this.forwarding.domains,
       askers: this.#follower.askers,
       visibility: this.visibility.current,
-      rateExempt: new AddressSet(exempt),
+      rateExempt: new AddressSet(rrlExempt.map(({ text }) => text)),
     }
-    return new Explainer(memory, { ...settings, ...live }, rng)
+    return { ...settings, ...live }
   }
 
   /** What the engine needs to serve and transfer stored records. */
@@ -228,6 +239,7 @@ export class DnsSubsystem {
     this.#hasLoadedZones = true
     this.#follower.update()
     await this.workers.start()
+    this.#hasStarted = true
     void this.callers.start()
     this.#follower.start()
     await this.#zones.watch()

@@ -16,6 +16,8 @@ import { UdpPushes } from '../../adapters/http/udp-push/pushes.ts'
 import { ContentChecker } from '../../adapters/config-syntax/content-checker.ts'
 import type { ProbeEgressSettings } from '../../adapters/probes/egress-policy.ts'
 import { PasswordHasher } from '../../adapters/passwords/password-hasher.ts'
+import { CheckResolver } from '../../adapters/probes/check-resolver.ts'
+import { HostResolver } from '../../adapters/resolver/host-resolver.ts'
 import { NetworkProber } from '../../adapters/probes/network-prober.ts'
 import { SystemClock } from '../../adapters/clock/system-clock.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
@@ -346,7 +348,8 @@ function createSubsystems(
     lastRanAt: storage.lastRanAt,
   }))
   const rng = new CryptoRng()
-  const prober = new NetworkProber(egressSettings(settings), clock)
+  const resolver = new CheckResolver(dns.forChecks, new HostResolver(clock))
+  const prober = new NetworkProber(egressSettings(settings), clock, resolver)
   const checks = new ContentChecker(settings.config.checkedLengthMax)
   const passwords = new PasswordHasher((error) => {
     log.event('error', 'passwords_failed', { message: errorMessage(error) })

@@ -9,7 +9,10 @@ const PATH_ERRORS: ReadonlySet<string> = new Set(['refused', 'reset', 'no_answer
 export const FORBIDDEN = 'network_not_allowed'
 /** The error of a check whose host name is denied, while a last address accepts connections. */
 export const NAME_DENIED = 'name_denied'
-/** The error of a check whose host name is denied, while no last address accepts connections. */
+/**
+ * The error of a check whose host name is denied, while no last address accepts connections. It is
+ * also the error for a name of Cairn's own that has no address.
+ */
 export const NAME_NOT_FOUND = 'name_not_found'
 
 export type Finding = Pick<ProbeResult, 'outcome' | 'error'>

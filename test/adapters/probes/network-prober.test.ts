@@ -9,6 +9,8 @@ import type { HealthCheck, ProbeResult } from '../../../src/core/health/check.ts
 import { SimClock } from '../../sim/clock.ts'
 import { eventually } from '../../support/eventually.ts'
 
+const NO_NAMES = { lookUp: () => Promise.resolve({ addresses: [] }) }
+
 const servers: Server[] = []
 afterEach(() => {
   for (const server of servers.splice(0)) server.close()
@@ -26,7 +28,7 @@ function runCheck(
   guard: Partial<ProbeEgressSettings> = {},
 ): Promise<ProbeResult> {
   const all = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100, ...guard }
-  const prober = new NetworkProber(all, new SimClock())
+  const prober = new NetworkProber(all, new SimClock(), NO_NAMES)
   return new Promise((resolve) => void prober.probe(check, resolve))
 }
 
@@ -101,6 +103,18 @@ test.each<HealthCheck['checker']>([
   for (let i = 0; i < 3; i++) expect(await errorAfter(denial)).toBe('name_not_found')
 })
 
+test("a name of Cairn's own without an address is lost, although its last address works", async () => {
+  let addresses = ['127.0.0.1']
+  const settings = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 100 }
+  const lookUp = async () => ({ addresses, isOwn: true })
+  const prober = new NetworkProber(settings, new SimClock(), { lookUp })
+  const check = tcp(await listen(), 'db.test')
+  const run = () => new Promise((resolve) => void prober.probe(check, resolve))
+  expect(await run()).toEqual({ outcome: 'passed', error: '' })
+  addresses = []
+  expect(await run()).toEqual({ outcome: 'untried', error: 'name_not_found' })
+})
+
 test('slow name resolution is not counted as a failure of the instance', async () => {
   const clock = new SimClock()
   const lookUp = () => {
@@ -117,7 +131,7 @@ test('slow name resolution is not counted as a failure of the instance', async (
 test('checks of one address are rate limited per second', async () => {
   const clock = new SimClock()
   const guard = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 2 }
-  const prober = new NetworkProber(guard, clock)
+  const prober = new NetworkProber(guard, clock, NO_NAMES)
   const check = tcp(await listen())
   const next = (): Promise<string> =>
     new Promise((resolve) => void prober.probe(check, ({ outcome }) => resolve(outcome)))
@@ -130,7 +144,7 @@ test('an aborted attempt reports no further result', async () => {
   const guard = { networks: ['127.0.0.0/8'], exceptNetworks: [], perHostMax: 2 }
   const results: ProbeResult[] = []
   const check = tcp(await listen())
-  const attempt = new NetworkProber(guard, new SimClock()).probe(check, (result) =>
+  const attempt = new NetworkProber(guard, new SimClock(), NO_NAMES).probe(check, (result) =>
     results.push(result),
   )
   expect(attempt.abort()).toEqual({ outcome: 'silent', error: 'timeout' })

@@ -121,6 +121,12 @@ const INSTANCE = table(
     },
     standby: ref('boolean', 'Whether DNS returns the instance only if no other is healthy.'),
     enabled: ref('boolean', 'Whether the instance receives traffic. The default is no change.'),
+    check_port: {
+      description: "The port at which the instance is checked, in place of the check's port.",
+      type: 'integer',
+      minimum: 1,
+      maximum: 65_535,
+    },
     metadata: ref('metadata'),
   },
   'address',

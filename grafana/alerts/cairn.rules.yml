@@ -1077,6 +1077,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} passes only on some members.
           runbook_url: docs/operations/alerts.md#cairncheckoverruled
+      - alert: CairnCheckTargetShared
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_target_shared"})
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The health check of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot tell some instances apart.
+          runbook_url: docs/operations/alerts.md#cairnchecktargetshared
       - alert: CairnMonitorLacksGrant
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="monitor_lacks_grant"})
         for: 5m

@@ -522,6 +522,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: PAY, also: [PROD], minute: 6 },
   ),
   simple(
+    'CairnCheckTargetShared',
+    [`cairn_service_problems{${PAY},problem="check_target_shared",subject="x"}`, 1, '_ _ 1x5'],
+    'The health check of pay in Production cannot tell some instances apart.',
+    { labels: PAY, also: [PROD], minute: 6 },
+  ),
+  simple(
     'CairnInstancesUnchecked',
     [`cairn_service_problems{${PAY},problem="instances_unchecked",subject="x"}`, 1, '_ _ 1x5'],
     'The health check of pay in Production cannot run for some instances.',

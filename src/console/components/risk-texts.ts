@@ -52,6 +52,9 @@ const ENGLISH: Sentences = {
   writes_to_replica: ({ name }) =>
     `${name} is meant for the primary, and would send writes to other servers. ` +
     'Keep the route or check that selects the primary, or remove the replicas.',
+  check_target_shared: ({ name, instance, checkTarget }) =>
+    `${name} would give traffic to ${instance}, but another instance can pass its check at ` +
+    `${checkTarget}. Give each instance its own port in the metadata health.port.`,
 }
 
 const CHINESE: Sentences = {
@@ -92,6 +95,9 @@ const CHINESE: Sentences = {
   writes_to_replica: ({ name }) =>
     `${name} 用于指向主库，变更后写请求会发往其他服务器。` +
     '请保留用于选出主库的路由或检查，或移除从库。',
+  check_target_shared: ({ name, instance, checkTarget }) =>
+    `${name} 将把流量分给 ${instance}，但它在 ${checkTarget} 上的健康检查可能由另一个实例通过。` +
+    '请在元数据 health.port 中为每个实例指定各自的检查端口。',
 }
 
 const ENGLISH_TRIALS: TrialSentences = {

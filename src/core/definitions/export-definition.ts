@@ -2,6 +2,7 @@ import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
+import { CHECK_PORT_KEY, parseCheckPort } from '../registry/check-port.ts'
 import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
 import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
@@ -125,12 +126,15 @@ export function instanceOptions(
   const { cluster, weight, enabled, metadata } = instance
   const marks = [OWNER_KEY, STAGED_KEY, DRAIN_KEY, ...DRAIN_MARKS]
   const standby = isStandby(instance) ? [STANDBY_KEY] : []
+  const checkPort = parseCheckPort(metadata.get(CHECK_PORT_KEY))
+  const named = [...standby, ...(checkPort === undefined ? [] : [CHECK_PORT_KEY])]
   return withoutUndefined({
     cluster: cluster === DEFAULT_CLUSTER ? undefined : cluster,
     weight: weight === 1 ? undefined : weight,
     standby: isStandby(instance) || undefined,
     enabled: enabled ? undefined : false,
-    metadata: tableOf([...omitKeys(metadata, ...marks, ...standby)]),
+    check_port: checkPort,
+    metadata: tableOf([...omitKeys(metadata, ...marks, ...named)]),
   })
 }
 

@@ -5,6 +5,7 @@ import { parseIpBytes } from '../../kernel/ip.ts'
 import { isObject, type JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
+import { CHECK_PORT_KEY, CHECK_PORT_VALUES, parseCheckPort } from '../registry/check-port.ts'
 import { parseCheck, parseCheckOptions } from '../registry/checkers/check-json.ts'
 import { isOptionName } from '../registry/checkers/check-options.ts'
 import { optionsOf } from '../registry/checkers/check-types.ts'
@@ -56,7 +57,7 @@ export const SERVICE_KEYS: readonly string[] = [
 ]
 
 export const INSTANCE_KEYS: readonly string[] =
-  'address cluster weight standby enabled metadata'.split(' ')
+  'address cluster weight standby enabled check_port metadata'.split(' ')
 
 /** Parses the JSON form of a definition and collects all of its errors. */
 export function parseDefinition(json: unknown, limits: MetadataLimits): ParsedDefinition {
@@ -220,6 +221,11 @@ class DefinitionParser {
       this.#fail([...path, 'metadata', STANDBY_KEY], 'conflicts with standby; remove one')
     }
     if (isStandby === true) metadata.set(STANDBY_KEY, 'true')
+    const checkPort = read('check_port', toCheckPort)
+    if (checkPort !== undefined && metadata.has(CHECK_PORT_KEY)) {
+      this.#fail([...path, 'metadata', CHECK_PORT_KEY], 'conflicts with check_port; remove one')
+    }
+    if (checkPort !== undefined) metadata.set(CHECK_PORT_KEY, checkPort)
     const fields = {
       cluster: read('cluster', toCluster) ?? parseClusterName(''),
       weight: parseWeight(read('weight', numberUpTo(10_000)) ?? 1),
@@ -316,6 +322,13 @@ function toBoolean(value: unknown): boolean {
   const flag = parseBoolean(value)
   if (flag !== undefined) return flag
   throw invalid('expected true or false')
+}
+
+/** Returns the port as the text that is stored in metadata. */
+function toCheckPort(value: unknown): string {
+  const text = typeof value === 'number' ? String(value) : ''
+  if (parseCheckPort(text) !== undefined) return text
+  throw invalid(`expected ${CHECK_PORT_VALUES}`)
 }
 
 function toCluster(value: unknown): ClusterName {

@@ -1,4 +1,5 @@
 import { isTimeoutFailure } from '../registry/check-failures.ts'
+import { chooseCheckPort } from '../registry/check-port.ts'
 import { checkTypeOf, type CheckerType } from '../registry/checkers/check-types.ts'
 import { isSameChecker, passwordOf, type Checker } from '../registry/checkers/checker.ts'
 import { checkerOf, checkPortOf, needsActiveChecks } from '../registry/clusters.ts'
@@ -154,7 +155,7 @@ export function healthCheckOf(
   if (!needsCheck) return undefined
   const effective = checkerOf(settings, instance.cluster)
   const checker = isImported ? withoutPassword(effective.checker) : effective.checker
-  const port = checkPortOf(effective) ?? instance.port
+  const port = chooseCheckPort(instance, effective.checker.type, checkPortOf(effective))
   if (checker.type === 'NONE' || port === 0) return undefined
   const reportsRole = usesRoles(settings)
   const intervalMs = checker.intervalMs ?? (reportsRole ? ROLE_INTERVAL_MS : undefined)

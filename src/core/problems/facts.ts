@@ -87,6 +87,11 @@ export interface ServiceFacts {
   readonly unchecked: readonly MissedInstances[]
   /** The instances that pass only on other members, those that most members miss first. */
   readonly unreached: readonly MissedInstances[]
+  /** The instances that are checked at the same host and port as another of their service. */
+  readonly sharedTargets: readonly {
+    readonly ref: ServiceRef
+    readonly addresses: readonly string[]
+  }[]
   /** The database servers, other than primaries, that reject the login of their health check. */
   readonly rejectedMonitors: readonly {
     readonly ref: ServiceRef

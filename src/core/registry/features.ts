@@ -9,7 +9,7 @@ export type FeatureLevel = number
  * The level that this version announces. Never lower or omit it: a peer takes a member that
  * announces nothing for level 0, and rejects writes for its sake.
  */
-export const FEATURE_LEVEL: FeatureLevel = 9
+export const FEATURE_LEVEL: FeatureLevel = 10
 /** The level of the oldest release that can share a cluster with this one (`upgrade-path.ts`). */
 export const PREVIOUS_LEVEL: FeatureLevel = 9
 

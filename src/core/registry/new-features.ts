@@ -1,8 +1,10 @@
 import type { AppliedChange } from './changes.ts'
+import { CHECK_PORT_KEY, CHECK_PORT_LEVEL } from './check-port.ts'
 import { CHECK_OPTIONS } from './checkers/check-options.ts'
 import { checkTypeOf, optionsOf } from './checkers/check-types.ts'
 import { isSameChecker, type Checker } from './checkers/checker.ts'
 import type { FeatureLevel, Gated } from './features.ts'
+import type { Instance } from './instance.ts'
 import { STORED_POLICY_KEYS } from './policy-keys.ts'
 import { DEFAULT_SETTINGS } from './state.ts'
 
@@ -15,6 +17,7 @@ export interface Feature {
 
 /** Returns the features that a change adds or modifies. Removing a feature does not count. */
 export function newFeaturesOf(change: AppliedChange): readonly Feature[] {
+  if (change.kind === 'instance_put') return instanceFeatures(change.before, change.after)
   if (change.kind !== 'service_put') return []
   const { before = DEFAULT_SETTINGS, settings: after } = change
   const features: Feature[] = []
@@ -32,6 +35,14 @@ export function newFeaturesOf(change: AppliedChange): readonly Feature[] {
     features.push(...rowFeatures(row, `the metadata key ${key}`))
   }
   return features
+}
+
+/** An application that registers itself is never refused, because it could not serve at all. */
+function instanceFeatures(before: Instance | undefined, after: Instance): readonly Feature[] {
+  const checkPort = after.metadata.get(CHECK_PORT_KEY)
+  if (after.kind !== 'persistent' || checkPort === undefined) return []
+  if (checkPort === before?.metadata.get(CHECK_PORT_KEY)) return []
+  return [{ description: "an instance's check port", level: CHECK_PORT_LEVEL }]
 }
 
 function checkFeatures(checker: Checker): readonly Feature[] {

@@ -73,6 +73,7 @@ export type Exception =
   | 'override'
   | 'only_instance'
   | 'switchover'
+  | 'no_release'
   | 'retirement'
   | 'ended_canary'
   | 'unknown_role'
@@ -94,6 +95,12 @@ const EXCEPTIONS: readonly (readonly [Exception, Applies])[] = [
   ['only_instance', (_risk, _change, facts) => facts.losesOnlyInstance],
   // A planned switchover begins that way.
   ['switchover', (_, change, facts) => change === 'drain_instance' && facts.losesPrimary],
+  // The instances that take over have been serving, and their host's maintenance must be possible.
+  [
+    'no_release',
+    (risk, change) =>
+      risk === 'check_target_shared' && (change === 'drain_instance' || change === 'drain_host'),
+  ],
   // That is the orderly way to retire an address.
   ['retirement', (risk, _, facts) => isDeletion(risk) && facts.isPtrOfRemovedAddress],
   // A promotion or a rollback ends that way.

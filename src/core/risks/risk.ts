@@ -18,6 +18,7 @@ export interface Risk {
     | 'secondaries_unserved'
     | 'primary_removed'
     | 'writes_to_replica'
+    | 'check_target_shared'
   readonly name: string
   /**
    * The name at which an alias ends, the wildcard or zone file that would be hidden, or the zone
@@ -30,6 +31,10 @@ export interface Risk {
    */
   readonly selector?: string | undefined
   readonly percent?: number | undefined
+  /** For `check_target_shared`, the address of an instance that would gain traffic. */
+  readonly instance?: string | undefined
+  /** For `check_target_shared`, the address at which that instance and another are checked. */
+  readonly checkTarget?: string | undefined
   /** The site whose clients are affected, if the others are not. */
   readonly site?: string | undefined
   /** The record types that the name would lose. */

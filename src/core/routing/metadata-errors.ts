@@ -1,3 +1,4 @@
+import { CHECK_PORT_KEY, CHECK_PORT_VALUES, parseCheckPort } from '../registry/check-port.ts'
 import { type Metadata, STANDBY_KEY } from '../registry/instance.ts'
 import { BOOLEAN, STORED_POLICY_KEYS, type PolicyKey } from '../registry/policy-keys.ts'
 import { NAME_PREFIX, routingOf, type MetadataError } from '../registry/routing.ts'
@@ -7,6 +8,7 @@ type Rule = Pick<PolicyKey, 'parse' | 'expected'>
 const INSTANCE_RULES = new Map<string, Rule>([
   [STANDBY_KEY, BOOLEAN],
   ['dns.drain', patternRule(/^(?:true|false)$/i, 'true or false')],
+  [CHECK_PORT_KEY, { parse: parseCheckPort, expected: CHECK_PORT_VALUES }],
   ['dns.srv', patternRule(/^.{0,62}$/s, 'up to 62 characters')],
 ])
 
@@ -18,7 +20,10 @@ function patternRule(pattern: RegExp, expected: string): Rule {
 
 const UNKNOWN_KEY = 'unknown key'
 
-/** Returns the invalid and unknown `dns.*` keys in the metadata of a service or an instance. */
+/**
+ * Returns the invalid and unknown `dns.*` keys in the metadata of a service or an instance, and an
+ * instance's invalid check port.
+ */
 export function findMetadataErrors(
   metadata: Metadata,
   owner: 'service' | 'instance',
@@ -26,7 +31,7 @@ export function findMetadataErrors(
   const isService = owner === 'service'
   const errors = isService ? [...routingOf({ metadata }).errors] : []
   for (const [key, value] of metadata) {
-    if (!key.startsWith('dns.')) continue
+    if (!key.startsWith('dns.') && !RULES[owner].has(key)) continue
     if (isService && (key.startsWith(NAME_PREFIX) || key.startsWith('dns.txt.'))) continue
     const rule = RULES[owner].get(key)
     if (rule === undefined) errors.push({ key, message: UNKNOWN_KEY })

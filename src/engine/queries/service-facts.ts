@@ -17,6 +17,7 @@ import { isWithdrawn } from '../../core/routing/name-status.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import type { CheckGap } from '../health/check-gaps.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
+import { SharedTargetWatch } from '../health/shared-target-watch.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { RoleDriver } from '../roles/role-driver.ts'
@@ -30,7 +31,7 @@ const LISTED_MAX = 20
 const SLICE = 2_000
 
 interface Deps {
-  readonly registry: Pick<Registry, 'snapshot'>
+  readonly registry: Pick<Registry, 'snapshot' | 'onCommit'>
   readonly nameStatuses: Pick<NameStatuses, 'problems' | 'failedHostOf'>
   readonly roles: Pick<
     RoleDriver,
@@ -38,23 +39,26 @@ interface Deps {
   >
   readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
-  readonly clock: Pick<EngineClock, 'after'>
+  readonly clock: Pick<EngineClock, 'now' | 'after'>
 }
 
 /** Finds the causes and risks that the status of a single name does not show. */
 export class ServiceFactQueries {
   readonly #deps: Deps
   readonly #scans: ScanQueue
+  readonly #sharedTargets: SharedTargetWatch
   #scan: Promise<readonly FailedHost[]> | undefined
 
   constructor(deps: Deps) {
     this.#deps = deps
     this.#scans = new ScanQueue(deps.clock)
+    this.#sharedTargets = new SharedTargetWatch(deps)
   }
 
   async read(): Promise<ServiceFacts> {
     this.#scan ??= this.#findFailedHosts().finally(() => (this.#scan = undefined))
     const failedHosts = await this.#scan
+    const sharedTargets = await this.#sharedTargets.list()
     const databases = [...this.#deps.roles.services()]
     const { roles } = this.#deps
     const gaps = this.#deps.probes.gaps.all
@@ -63,6 +67,7 @@ export class ServiceFactQueries {
       drainedNewcomers: this.#deps.hostRuleWatch.listNewcomers().slice(0, LISTED_MAX),
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
       unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
+      sharedTargets,
       rejectedMonitors: this.#findServers(databases, ({ denial, error }, isPrimary) => {
         // The status of its name reports a primary that rejects the login, and `blockedMonitors`
         // reports a server that has blocked this host.

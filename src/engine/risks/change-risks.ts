@@ -16,6 +16,7 @@ import { findNamesWithReplicas } from '../../core/risks/replica-risks.ts'
 import type { Risk, RiskReport } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
 import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
+import { findGainersWithSharedTargets } from '../../core/definitions/shared-target-risks.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import { applyIntent, isInService } from '../../core/routing/impact.ts'
 import { compareServices } from '../../core/risks/service-impact.ts'
@@ -252,6 +253,12 @@ export class ChangeRisks {
       ...findNamesWithReplicas(before, after).map((label): Risk => {
         return { kind: 'writes_to_replica', name: localNames.nameOf(ref, label) }
       }),
+      ...findGainersWithSharedTargets(before, after).map(
+        ({ label, instance, checkTarget }): Risk => {
+          const labelled = localNames.nameOf(ref, label)
+          return { kind: 'check_target_shared', name: labelled, instance, checkTarget }
+        },
+      ),
       ...findEmptyShares(before, after).map(({ selector, percent }): Risk => {
         return { kind: 'empty_share', name, selector, percent }
       }),

@@ -372,7 +372,14 @@ test.each([
     brokenReplicas: [],
     withoutRoles: [],
   }
-  const services = { ...databases, failedHosts: [], drainedNewcomers: [], unchecked: [], unreached }
+  const services = {
+    ...databases,
+    failedHosts: [],
+    drainedNewcomers: [],
+    unchecked: [],
+    unreached,
+    sharedTargets: [],
+  }
   expect(assess({}, 'abc', { services })).toMatchObject({
     toleratedFailures,
     problems: [{ code: 'check_overruled', members }],

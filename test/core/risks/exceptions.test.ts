@@ -15,6 +15,8 @@ test.each([
   ['no_healthy_instance', 'other', {}, undefined],
   ['no_healthy_instance', 'way_out', {}, 'way_out'],
   ['no_healthy_instance', 'other', { works: false }, 'not_working'],
+  ['check_target_shared', 'other', {}, undefined],
+  ['check_target_shared', 'drain_host', {}, 'no_release'],
   ['writes_to_replica', 'other', { works: false }, undefined],
   ['no_healthy_instance', 'drain_instance', {}, undefined],
   ['no_healthy_instance', 'drain_instance', { losesOnlyInstance: true }, 'only_instance'],

@@ -103,3 +103,15 @@ test.each([
   // No older release than the previous one can return.
   expect(() => second.member.featureGate?.checkOperation('do this', PREVIOUS_LEVEL)).not.toThrow()
 })
+
+test("a member of the previous release blocks a persistent instance's check port", async () => {
+  const peer = { level: PREVIOUS_LEVEL, isUp: true }
+  const { naming } = (await start(peer)).member
+  const metadata = new Map([['health.port', '9002']])
+  const register = async (kind: 'persistent' | 'ephemeral'): Promise<unknown> =>
+    await naming.register(DB, instance(2, { kind, metadata }))
+  await expect(register('persistent')).rejects.toThrow(OLDER)
+  await register('ephemeral')
+  peer.level = NEXT_LEVEL
+  await register('persistent')
+})

@@ -111,6 +111,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
           drainedNewcomers: [],
           unchecked: [],
           unreached: [],
+          sharedTargets: [],
           rejectedMonitors: [],
           blindMonitors: [],
           blockedMonitors: [],

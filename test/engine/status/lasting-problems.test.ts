@@ -144,6 +144,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   host_still_drained: services({ drainedNewcomers: [{ host: 'db', services: [DB] }] }),
   monitor_rejected: services({ rejectedMonitors: [MISSED] }),
   instances_unchecked: services({ unchecked: [MISSED] }),
+  check_target_shared: services({ sharedTargets: [MISSED] }),
   check_overruled: services({ unreached: [MISSED] }),
   monitor_lacks_grant: services({ blindMonitors: [MISSED] }),
   monitor_blocked: services({ blockedMonitors: [MISSED] }),

@@ -450,6 +450,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '能访问这些实例的节点故障后，这些实例将从 DNS 中移除。',
     '请在防火墙和访问规则中放行 {members}。查看检查结果：',
   ],
+  check_target_shared: [
+    '{services} 的健康检查无法区分 {subjects} 与同一主机上的其他实例。',
+    '只要另一个实例通过检查，已故障的实例就会留在 DNS 中。',
+    '请用 check_port 或元数据 health.port 为每个实例指定各自的检查端口。查看实例：',
+  ],
   instances_unchecked: [
     '{services} 对 {subjects} 的健康检查无法执行：{detail}',
     '这些实例保留原有健康状态，DNS 可能返回已故障的实例。客户端也可能无法解析其主机名。',

@@ -24,6 +24,7 @@ export interface ServiceProblemFacts {
   readonly monitor_blocked: OfService
   readonly instances_unchecked: OfService
   readonly check_overruled: OfService
+  readonly check_target_shared: OfService
   readonly monitor_lacks_grant: OfService
   readonly replica_broken: OfService & { readonly cause: string }
   readonly replica_source_unknown: OfService
@@ -138,6 +139,26 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
         `The health check of ${ref.name} passes for ${listNames(subjects)}, ` +
         `but not from ${on}: ${detail}.`,
       advice: `Admit ${on} in the firewalls and access rules. For the results`,
+      command: formatScopedCommand('service show', ref),
+    }),
+  },
+  check_target_shared: {
+    severity: 'warning',
+    meaning:
+      'Two instances of a service are [checked at the same host and ' +
+      'port](health-checks.md#the-port-of-a-check).',
+    effect: 'A failed instance stays in DNS for as long as the other one passes the check.',
+    alert: {
+      name: 'CairnCheckTargetShared',
+      for: '5m',
+      summary: 'The health check of {service} cannot tell some instances apart.',
+    },
+    describe: ({ ref, subjects }) => ({
+      message:
+        `The health check of ${ref.name} cannot tell ${listNames(subjects)} from another ` +
+        'instance on the same host.',
+      advice:
+        'Give each instance its own check_port, or the metadata health.port. For the instances',
       command: formatScopedCommand('service show', ref),
     }),
   },

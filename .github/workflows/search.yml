@@ -78,7 +78,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: ['', --cluster, --half-alive, --shared, --writes, --etcd, --roles, --pushes]
+        suite:
+          ['', --cluster, --half-alive, --shared, --writes, --etcd, --roles, --pushes, --overload]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -100,6 +101,7 @@ jobs:
           - { program: test/sim/cluster/writes.ts, seeds: 300 }
           - { program: test/sim/etcd/run.ts, seeds: 1000 }
           - { program: test/sim/roles/run.ts, seeds: 1000 }
+          - { program: test/sim/overload/run.ts, seeds: 300 }
           - { program: test/sim/bridge/run.ts, seeds: 1000 }
     env:
       PROGRAM: ${{ matrix.program }}

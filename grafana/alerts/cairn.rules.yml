@@ -1067,6 +1067,16 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot run for some instances.
           runbook_url: docs/operations/alerts.md#cairninstancesunchecked
+      - alert: CairnInstancesBusy
+        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_busy"})
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            The instances of {{ $labels.service }} in
+            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
+            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} are too busy to answer their health checks in time.
+          runbook_url: docs/operations/alerts.md#cairninstancesbusy
       - alert: CairnCheckOverruled
         expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_overruled"})
         for: 5m

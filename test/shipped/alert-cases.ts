@@ -528,6 +528,12 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: PAY, also: [PROD], minute: 6 },
   ),
   simple(
+    'CairnInstancesBusy',
+    [`cairn_service_problems{${PAY},problem="instances_busy",subject="x"}`, 1, '_ _ 1 1'],
+    'The instances of pay in Production are too busy to answer their health checks in time.',
+    { labels: PAY, also: [PROD] },
+  ),
+  simple(
     'CairnInstancesUnchecked',
     [`cairn_service_problems{${PAY},problem="instances_unchecked",subject="x"}`, 1, '_ _ 1x5'],
     'The health check of pay in Production cannot run for some instances.',

@@ -40,7 +40,11 @@ export function isFlapping(falls: Falls, now: number): boolean {
   return now - (falls.at(-FLAP_FAILURES) ?? Number.NEGATIVE_INFINITY) <= FLAP_WINDOW_MS
 }
 
-/** Returns true if a fall that ends with this result counts towards flapping. */
-function countsAsFlapping({ outcome }: Finding): boolean {
-  return outcome === 'failed' || outcome === 'silent'
+/**
+ * Returns true if a fall that ends with this result counts towards flapping. Only a crash does. An
+ * instance that times out or responds with errors may be busy, and while it waits for a slow
+ * return, its traffic overloads the others.
+ */
+function countsAsFlapping({ error }: Finding): boolean {
+  return error === 'refused' || error === 'reset'
 }

@@ -87,6 +87,8 @@ export interface ServiceFacts {
   readonly unchecked: readonly MissedInstances[]
   /** The instances that pass only on other members, those that most members miss first. */
   readonly unreached: readonly MissedInstances[]
+  /** The instances that stay healthy although their checks time out. */
+  readonly busy: readonly MissedInstances[]
   /** The instances that are checked at the same host and port as another of their service. */
   readonly sharedTargets: readonly {
     readonly ref: ServiceRef

@@ -14,6 +14,9 @@ export function findServiceProblems(facts: ServiceFacts): readonly Problem[] {
     ...facts.unreached.map(({ ref, addresses: subjects, members, cause: detail }) =>
       createProblem('check_overruled', { ref, services: [ref], members, subjects, detail }),
     ),
+    ...facts.busy.map(({ ref, addresses: subjects, cause: detail }) =>
+      createProblem('instances_busy', { ref, services: [ref], subjects, detail }),
+    ),
     ...facts.sharedTargets.map(({ ref, addresses: subjects }) =>
       createProblem('check_target_shared', { ref, services: [ref], subjects }),
     ),

@@ -21,8 +21,9 @@ const OVERLOAD_ERRORS: ReadonlySet<string> = new Set(['busy', 'too_many_on_host'
  * - `unchecked`: no member can run the check.
  * - `overruled`: the member's checks keep failing, while those of another member pass.
  * - `seconded`: the member fails too when it repeats the checks of an overruled member.
+ * - `busy`: the latest check timed out, but did not count, because the service is overloaded.
  */
-export const GAP_KINDS = ['unchecked', 'overruled', 'seconded'] as const
+export const GAP_KINDS = ['unchecked', 'overruled', 'seconded', 'busy'] as const
 
 export interface CheckGap {
   readonly kind: (typeof GAP_KINDS)[number]
@@ -43,7 +44,7 @@ interface Deps extends Pick<EnginePorts, 'clock' | 'telemetry' | 'peers'> {
   readonly share: (gaps: readonly CheckGap[]) => void
 }
 
-/** Tracks the instances that some or all members lastingly cannot check. */
+/** Tracks the instances that some or all members lastingly cannot check, and the busy ones. */
 export class CheckGaps implements Disposable {
   readonly #deps: Deps
   readonly #own = new Map<ProbeTarget, CheckGap>()
@@ -100,6 +101,12 @@ export class CheckGaps implements Disposable {
       this.#own.set(target, { kind, member: this.#self, target, error })
       this.#watch()
     }
+  }
+
+  /** Records that the result which `record` has just been given does not count. */
+  recordBusy(target: ProbeTarget, { error }: Finding): void {
+    this.#own.set(target, { kind: 'busy', member: this.#self, target, error })
+    this.#watch()
   }
 
   /** Replaces the gaps that a peer has reported. */

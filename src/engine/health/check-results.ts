@@ -4,12 +4,12 @@
  *
  * 1. `take` records it, and asks the peers if `routeResult` says so.
  * 2. `#count` drops the members' result or holds it back, if `admitResult` says so.
- * 3. `#judge` commits the change that `judgeCheck` finds.
+ * 3. `#judge` commits the change that `judgeCheck` finds, unless `isExcusedByLoad` applies.
  * 4. `#confirm` requests the next check early, if `confirmationDelay` expects a change.
  */
 import type { Millis } from '../../kernel/brand.ts'
 import type { CheckResult } from '../../core/health/check-log.ts'
-import { judgeCheck, judgeName } from '../../core/health/check-verdict.ts'
+import { judgeCheck, judgeName, withoutFailures } from '../../core/health/check-verdict.ts'
 import { checkTimeoutMs, thresholdsOf, type ProbeResult } from '../../core/health/check.ts'
 import { confirmationDelay } from '../../core/health/confirmation.ts'
 import { fallsAfter } from '../../core/health/falls.ts'
@@ -21,6 +21,7 @@ import {
   type Opinion,
 } from '../../core/health/opinions.ts'
 import { hangUpAfter, restartOf } from '../../core/health/restart.ts'
+import { isExcusedByLoad, loadSignsAfter, type LoadSigns } from '../../core/health/overload.ts'
 import { admitResult, isUnwitnessed, routeResult } from '../../core/health/result-path.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
@@ -68,7 +69,7 @@ interface Deps extends ResultPorts {
   readonly runner: Pick<CheckRunner, 'request'>
   readonly counts: Pick<CheckCounts, 'add'>
   readonly cutOff: Pick<CutOffDetector, 'recordResponse' | 'excuses' | 'confirmSilence'>
-  readonly gaps: Pick<CheckGaps, 'record'>
+  readonly gaps: Pick<CheckGaps, 'record' | 'recordBusy'>
 }
 
 interface Peers {
@@ -235,6 +236,13 @@ export class CheckResults {
     const { ref, key, check } = target
     const instance = registry.find(ref, key)
     if (instance === undefined) return
+    target.loadSigns = loadSignsAfter(target.loadSigns, result, clock.now())
+    if (instance.down === undefined && this.#isExcusedByLoad(target, result)) {
+      // Otherwise one error of a full queue would complete a streak that timeouts have begun.
+      target.state = withoutFailures(target.state)
+      this.#deps.gaps.recordBusy(target, result)
+      return
+    }
     const { state, change } = judgeCheck(target.state, result, instance, thresholdsOf(check))
     target.state = state
     const now = clock.now()
@@ -243,6 +251,12 @@ export class CheckResults {
     if (change === 'up') this.commit(ref, instance, true)
     else if (change === 'down') this.commit(ref, instance, false, readFailure(result.error))
     this.#confirm(target, result, target.countedAt)
+  }
+
+  #isExcusedByLoad(target: ProbeTarget, result: Finding): boolean {
+    const { targets, clock } = this.#deps
+    const listOthers = (): Iterable<LoadSigns> => targets.besides(target).map((it) => it.loadSigns)
+    return isExcusedByLoad(result, { own: target.loadSigns, listOthers, now: clock.now() })
   }
 
   /** Moves the next check forward if it has to confirm a result. It still waits for the limits. */

@@ -2,6 +2,7 @@ import { parseIpAddress } from '../../kernel/address.ts'
 import { CheckLog } from '../../core/health/check-log.ts'
 import { healthCheckOf, isSameCheck, type ProbeResult } from '../../core/health/check.ts'
 import { NO_FALLS, type Falls } from '../../core/health/falls.ts'
+import { NO_LOAD_SIGNS, type LoadSigns } from '../../core/health/overload.ts'
 import type { ScheduledProbe } from '../../core/health/probe-schedule.ts'
 import type { HangUp } from '../../core/health/restart.ts'
 import { restartedState, UNDECIDED, type CheckState } from '../../core/health/check-verdict.ts'
@@ -49,6 +50,7 @@ export interface ProbeTarget extends ScheduledProbe {
   falls: Falls
   /** The latest end of the held connection, while it may be part of a restart. */
   hangUp: HangUp | undefined
+  loadSigns: LoadSigns
   /** When the instance stopped responding to checks. Undefined if it responded to the last one. */
   unresponsiveSince: number | undefined
   /** The instance's current health in the registry. */
@@ -118,6 +120,14 @@ export class CheckTargets {
 
   find(ref: ServiceRef, key: InstanceKey): ProbeTarget | undefined {
     return this.#targets.get(idOf(ref, key))
+  }
+
+  /** Yields the targets of the other instances of a target's service. */
+  *besides({ ref, key }: InstanceRef): Generator<ProbeTarget, undefined> {
+    for (const instance of findService(this.#registry.snapshot, ref)?.instances.list ?? []) {
+      const other = instance.key === key ? undefined : this.find(ref, instance.key)
+      if (other !== undefined) yield other
+    }
   }
 
   /** The wall-clock expiry of the last certificate of each target that this member checks. */
@@ -245,6 +255,7 @@ export class CheckTargets {
       isUnwitnessed: false,
       falls: NO_FALLS,
       hangUp: undefined,
+      loadSigns: NO_LOAD_SIGNS,
       dueAt: 0,
       slot: undefined,
       isCancelled: false,

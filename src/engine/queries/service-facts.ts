@@ -66,7 +66,8 @@ export class ServiceFactQueries {
       failedHosts,
       drainedNewcomers: this.#deps.hostRuleWatch.listNewcomers().slice(0, LISTED_MAX),
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
-      unreached: groupGaps(gaps.filter(({ kind }) => kind !== 'unchecked')),
+      unreached: groupGaps(gaps.filter(({ kind }) => kind === 'overruled' || kind === 'seconded')),
+      busy: groupGaps(gaps.filter(({ kind }) => kind === 'busy')),
       sharedTargets,
       rejectedMonitors: this.#findServers(databases, ({ denial, error }, isPrimary) => {
         // The status of its name reports a primary that rejects the login, and `blockedMonitors`

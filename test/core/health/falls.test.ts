@@ -14,7 +14,14 @@ const CRASH: FallFacts = {
 
 test.each<[title: string, before: number[], Partial<FallFacts>, after: number[]]>([
   ['refusals make a fall', [1], {}, [1, 9_000]],
-  ['timeouts make a fall', [1], { result: { outcome: 'silent', error: 'timeout' } }, [1, 9_000]],
+  ['resets make a fall', [1], { result: { outcome: 'failed', error: 'reset' } }, [1, 9_000]],
+  ['timeouts make no fall', [1], { result: { outcome: 'failed', error: 'no_answer' } }, [1]],
+  [
+    'error responses make no fall',
+    [1],
+    { result: { outcome: 'failed', error: 'status_503' } },
+    [1],
+  ],
   ['only the latest three falls are kept', [1, 2, 3], {}, [2, 3, 9_000]],
   ['a failure that changes nothing is no fall', [1], { change: undefined }, [1]],
   ['a new reason for being down is no fall', [1], { instance: DOWN }, [1]],

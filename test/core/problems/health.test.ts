@@ -379,6 +379,7 @@ test.each([
     unchecked: [],
     unreached,
     sharedTargets: [],
+    busy: [],
   }
   expect(assess({}, 'abc', { services })).toMatchObject({
     toleratedFailures,

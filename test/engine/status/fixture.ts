@@ -112,6 +112,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
           unchecked: [],
           unreached: [],
           sharedTargets: [],
+          busy: [],
           rejectedMonitors: [],
           blindMonitors: [],
           blockedMonitors: [],

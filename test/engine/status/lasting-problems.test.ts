@@ -145,6 +145,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   monitor_rejected: services({ rejectedMonitors: [MISSED] }),
   instances_unchecked: services({ unchecked: [MISSED] }),
   check_target_shared: services({ sharedTargets: [MISSED] }),
+  instances_busy: services({ busy: [MISSED] }),
   check_overruled: services({ unreached: [MISSED] }),
   monitor_lacks_grant: services({ blindMonitors: [MISSED] }),
   monitor_blocked: services({ blockedMonitors: [MISSED] }),

@@ -5,6 +5,7 @@ import { CLUSTER_MUTANTS } from '../cluster/mutants.ts'
 import { SHARED_MUTANTS } from '../cluster/shared-mutants.ts'
 import { WRITE_MUTANTS } from '../cluster/write-mutants.ts'
 import { ETCD_MUTANTS } from '../etcd/mutants.ts'
+import { OVERLOAD_MUTANTS } from '../overload/mutants.ts'
 import { PUSH_MUTANTS } from '../pushes/mutants.ts'
 import { ROLE_MUTANTS } from '../roles/mutants.ts'
 import { MUTANTS, type Mutant } from './list.ts'
@@ -16,6 +17,7 @@ const ALL_MUTANTS: readonly Mutant[] = [
   ...SHARED_MUTANTS,
   ...WRITE_MUTANTS,
   ...ETCD_MUTANTS,
+  ...OVERLOAD_MUTANTS,
   ...PUSH_MUTANTS,
   ...ROLE_MUTANTS,
 ]

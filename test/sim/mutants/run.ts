@@ -4,6 +4,7 @@ import { HALF_ALIVE_MUTANTS } from '../cluster/half-alive-mutants.ts'
 import { SHARED_MUTANTS } from '../cluster/shared-mutants.ts'
 import { WRITE_MUTANTS } from '../cluster/write-mutants.ts'
 import { ETCD_MUTANTS } from '../etcd/mutants.ts'
+import { OVERLOAD_MUTANTS } from '../overload/mutants.ts'
 import { PUSH_MUTANTS } from '../pushes/mutants.ts'
 import { ROLE_MUTANTS } from '../roles/mutants.ts'
 import { MUTANTS, type Mutant } from './list.ts'
@@ -51,6 +52,12 @@ const PUSHES: Suite = {
   simulator: 'test/sim/pushes/run.ts',
   seeds: seedsTo(100),
   detection: /^at \d/,
+}
+const OVERLOAD: Suite = {
+  mutants: OVERLOAD_MUTANTS,
+  simulator: 'test/sim/overload/run.ts',
+  seeds: seedsTo(38),
+  detection: /requests failed$/,
 }
 const ROLES: Suite = {
   mutants: ROLE_MUTANTS,
@@ -105,9 +112,10 @@ function seedsTo(last: number): readonly number[] {
 /**
  * Selects the suite: `--cluster` (replication), `--half-alive` (liveness beside such members),
  * `--shared` (shared addresses), `--etcd` (the etcd store), `--writes` (linearizability),
- * `--pushes` (instance lists) or `--roles` (database roles). `--name lease --name beat` runs the
- * mutants whose name contains one of the strings. `--quick` starts with each mutant's recorded
- * seed, and runs unmutated code only on the seeds that have detected a mutant.
+ * `--pushes` (instance lists), `--overload` (busy instances) or `--roles` (database roles).
+ * `--name lease --name beat` runs the mutants whose name contains one of the strings.
+ * `--quick` starts with each mutant's recorded seed, and runs unmutated code only on the seeds that
+ * have detected a mutant.
  */
 async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -120,6 +128,7 @@ async function main(args: readonly string[]): Promise<number> {
       shared: { type: 'boolean' },
       roles: { type: 'boolean' },
       pushes: { type: 'boolean' },
+      overload: { type: 'boolean' },
       'half-alive': { type: 'boolean' },
       name: { type: 'string', multiple: true, default: [''] },
     },
@@ -146,10 +155,14 @@ async function main(args: readonly string[]): Promise<number> {
 
 function suiteOf(
   flags: Partial<
-    Record<'cluster' | 'etcd' | 'writes' | 'shared' | 'roles' | 'pushes' | 'half-alive', boolean>
+    Record<
+      'cluster' | 'etcd' | 'writes' | 'shared' | 'roles' | 'pushes' | 'overload' | 'half-alive',
+      boolean
+    >
   >,
 ): Suite {
   if (flags.roles === true) return ROLES
+  if (flags.overload === true) return OVERLOAD
   if (flags.pushes === true) return PUSHES
   if (flags['half-alive'] === true) return HALF_ALIVE
   if (flags.cluster === true) return CLUSTER

@@ -455,6 +455,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '只要另一个实例通过检查，已故障的实例就会留在 DNS 中。',
     '请用 check_port 或元数据 health.port 为每个实例指定各自的检查端口。查看实例：',
   ],
+  instances_busy: [
+    '{services} 似乎已过载，因此 {subjects} 虽未通过健康检查，仍继续接收流量：{detail}',
+    '请求变慢或失败。此时挂起的实例最多会保留一分钟。',
+    '请增加实例或降低负载。查看检查结果：',
+  ],
   instances_unchecked: [
     '{services} 对 {subjects} 的健康检查无法执行：{detail}',
     '这些实例保留原有健康状态，DNS 可能返回已故障的实例。客户端也可能无法解析其主机名。',

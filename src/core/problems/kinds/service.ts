@@ -23,6 +23,7 @@ export interface ServiceProblemFacts {
   readonly monitor_rejected: OfService
   readonly monitor_blocked: OfService
   readonly instances_unchecked: OfService
+  readonly instances_busy: OfService
   readonly check_overruled: OfService
   readonly check_target_shared: OfService
   readonly monitor_lacks_grant: OfService
@@ -120,6 +121,25 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     describe: ({ ref, subjects, detail }) => ({
       message: `The health check of ${ref.name} cannot run for ${listNames(subjects)}: ${detail}.`,
       advice: "Repair the name, or the resolver and the routes of Cairn's hosts. For the results",
+      command: formatScopedCommand('service show', ref),
+    }),
+  },
+  instances_busy: {
+    severity: 'warning',
+    meaning:
+      'The checks of an instance time out, but it stays healthy, because its service is ' +
+      '[overloaded](health-checks.md#busy-instances).',
+    effect: 'Requests are slow or fail. An instance that hangs now stays for up to a minute.',
+    alert: {
+      name: 'CairnInstancesBusy',
+      for: '2m',
+      summary: 'The instances of {service} are too busy to answer their health checks in time.',
+    },
+    describe: ({ ref, subjects, detail }) => ({
+      message:
+        `${ref.name} seems overloaded, so Cairn keeps ${listNames(subjects)} in traffic despite ` +
+        `failed checks: ${detail}.`,
+      advice: 'Add instances, or lower the load. For the results',
       command: formatScopedCommand('service show', ref),
     }),
   },

@@ -7,6 +7,8 @@ import { buildServer } from './built-server.ts'
 import { compareChecks } from './headline/checks.ts'
 import { BASELINE, CAIRN, Comparison, showProgress } from './headline/comparison.ts'
 import { compareDns } from './headline/dns.ts'
+import { compareLostRequests } from './headline/lost-requests.ts'
+import { FAULTS_MAX, ROUTES, type Route } from './headline/lost-requests/plan.ts'
 import { compareReactions } from './headline/reactions.ts'
 import { compareRegistries } from './headline/registry.ts'
 import { describeMachine, pinSelf } from './process.ts'
@@ -15,14 +17,18 @@ import { compareRecords } from './headline/records.ts'
 const USAGE = `Usage: npm run bench -- [OPTION...]
 Measures the headline figures of docs/performance.md, and prints them as Markdown tables.
 Compares with the peers that are installed: knotd, named, unbound, coredns, haproxy and consul.
+The lost requests need root, and use the languages that are installed: Python, Node, Go and Java.
 
   --baseline DIR   also measures the build in DIR, such as another checkout's dist
   --nacos COMMAND  also measures Nacos. The shell command starts in an empty directory, stays in
                    the foreground, and serves 127.0.0.1:8848 and 9848 without authentication.
   --dist DIR       measures this build instead of building the checkout
-  --only REGEXP    measures only the rows that match, such as 'heartbeat|SRV'
+  --only REGEXP    measures only the rows that match, such as 'heartbeat|SRV' or 'lost requests'
   --rounds 5       how often each server takes its turn in each row
   --seconds 2      the length of a turn
+  --faults 12      the number of faults in each row of the lost requests
+  --routes direct  how the lookups of those requests reach a server, as a list with commas: direct,
+                   dnsmasq (on the callers' host) and coredns (by the README's recipe)
   --tiny           uses small loads and no warm-up, to test the benchmark itself`
 
 const PARTS = {
@@ -30,6 +36,7 @@ const PARTS = {
   'Nacos clients': compareRegistries,
   'Health checks': compareChecks,
   'Reaction times': compareReactions,
+  'Lost requests': compareLostRequests,
   'Stored records': compareRecords,
 }
 
@@ -40,6 +47,10 @@ function refuse(message: string): never {
 
 function parseCount(text: string): number {
   return /^[1-9]\d*$/.test(text) ? Number(text) : refuse(`not a positive integer: ${text}`)
+}
+
+function parseRoute(text: string): Route {
+  return ROUTES.find((route) => route === text) ?? refuse(`not a route: ${text}`)
 }
 
 function findBuild(directory: string): string {
@@ -59,6 +70,8 @@ function parseOptions() {
         only: { type: 'string', default: '' },
         rounds: { type: 'string', default: '5' },
         seconds: { type: 'string', default: '2' },
+        faults: { type: 'string', default: '12' },
+        routes: { type: 'string', default: 'direct' },
         tiny: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
       },
@@ -80,8 +93,11 @@ const options = {
   only: new RegExp(values.only, 'i'),
   rounds: parseCount(values.rounds),
   seconds: parseCount(values.seconds),
+  faults: parseCount(values.faults),
+  routes: [...new Set(values.routes.split(',').map(parseRoute))],
   isTiny: values.tiny,
 }
+if (options.faults > FAULTS_MAX) refuse(`--faults may be at most ${FAULTS_MAX}`)
 const baseline = values.baseline && findBuild(values.baseline)
 showProgress('Preparing the build')
 using build = await buildServer(values.dist && findBuild(values.dist))
@@ -100,6 +116,7 @@ for (const [title, compare] of Object.entries(PARTS)) {
     comparison.note('This part failed, so its table is incomplete. See the error above.')
     process.exitCode = 1
   })
+  if (comparison.hasFailedBuild) process.exitCode = 1
   if (!comparison.isEmpty) sections.push(`## ${title}\n\n${comparison.format()}`)
 }
 if (sections.length === 0) refuse(`no row matches ${values.only}`)

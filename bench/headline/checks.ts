@@ -25,6 +25,7 @@ export async function compareChecks(comparison: Comparison): Promise<void> {
   const count = isTiny ? 100 : 2_000
   for (const type of ['tcp', 'http']) {
     const row = `${type.toUpperCase()} checks of ${count.toLocaleString('en')} instances`
+    const memoryRow = `Memory with ${type.toUpperCase()} checks`
     if (!only.test(row)) continue
     showProgress(`${row}: warming up`)
     await using stack = new AsyncDisposableStack()
@@ -36,22 +37,29 @@ export async function compareChecks(comparison: Comparison): Promise<void> {
     for (const [name, command] of builds)
       servers.push(stack.use(await startCairn(name, command, fleet)))
     const haproxy = comparison.findPeer('HAProxy', 'haproxy')
-    if (haproxy) servers.push(stack.use(await startHaproxy(haproxy, fleet)))
+    if (haproxy) {
+      const start = async () => servers.push(stack.use(await startHaproxy(haproxy, fleet)))
+      await comparison.attempt('HAProxy', [row, memoryRow], start)
+    }
     await sleep(isTiny ? INTERVAL_MS : WARM_UP_MS)
     const connectionsBefore = countConnections()
     for (let round = 1; round <= rounds; round++) {
       showProgress(`${row}: round ${round} of ${rounds}`)
-      const meters = new Map(servers.map((server) => [server, new Meter(server.pid)]))
-      await sleep(INTERVAL_MS)
-      for (const [server, meter] of meters) {
+      const measure = async (server: BenchProcess): Promise<void> => {
+        const meter = new Meter(server.pid)
+        await sleep(INTERVAL_MS)
         const { cpu, seconds } = meter.stop()
         comparison.record(server, { row, value: cpu.run / 1e7 / seconds, unit: '%' })
       }
+      await Promise.all(
+        servers.map((each) => comparison.attempt(each.name, [row], () => measure(each))),
+      )
     }
-    const share = (countConnections() - connectionsBefore) / (rounds * servers.length * count)
+    const running = servers.filter(({ isRunning }) => isRunning)
+    const share = (countConnections() - connectionsBefore) / (rounds * running.length * count)
     if (share < 0.8) throw new Error(`only ${Math.round(100 * share)}% of the checks were made`)
     const contenders = servers.map((server) => ({ server }))
-    comparison.recordMemory(`Memory with ${type.toUpperCase()} checks`, contenders)
+    comparison.recordMemory(memoryRow, contenders)
   }
 }
 

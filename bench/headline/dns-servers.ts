@@ -54,13 +54,15 @@ export async function startDnsServers(
     await add(await startCairnWithFiles(name, command, site), true, true)
   }
   if (comparison.findPeer('Knot DNS', 'knotd')) {
-    const { subject, dnsPort } = await startKnot(setup)
-    await add({ server: subject, dnsPort }, false)
+    await comparison.start('Knot DNS', async () => {
+      const { subject, dnsPort } = await startKnot(setup)
+      await add({ server: subject, dnsPort }, false)
+    })
   }
   const unbound = comparison.findPeer('Unbound', 'unbound')
-  if (unbound) await add(await startUnbound(unbound, site))
+  if (unbound) await comparison.start('Unbound', async () => add(await startUnbound(unbound, site)))
   const coreDns = comparison.findPeer('CoreDNS', COREDNS)
-  if (coreDns) await add(await startCoreDns(coreDns, site))
+  if (coreDns) await comparison.start('CoreDNS', async () => add(await startCoreDns(coreDns, site)))
   return contenders
 }
 

@@ -84,9 +84,8 @@ export async function compareDns(comparison: Comparison): Promise<void> {
           seconds,
           warmupSeconds: LEAD_SECONDS,
         }
-        const result = await ask(load, native)
+        const result = await ask(load, native).finally(() => server.pause())
         const { cpu, answered, sent, lost, skipped, faults, disturbed, latency } = result
-        server.pause()
         const failed = Object.values(faults).reduce((sum, count) => sum + count, lost + skipped)
         const figures = [{ row, value: cpu.run / 1_000 / answered, unit: ' µs' }]
         if (isUncached && rate === undefined) {

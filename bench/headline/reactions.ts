@@ -74,9 +74,15 @@ export async function compareReactions(comparison: Comparison): Promise<void> {
   for (const [name, command] of builds)
     checkers.push(await startCairn(name, command, folder, services))
   const haproxy = comparison.findPeer('HAProxy', 'haproxy')
-  if (haproxy) checkers.push(await startHaproxy(haproxy, folder, services))
+  if (haproxy)
+    checkers.push(
+      ...(await comparison.start('HAProxy', () => startHaproxy(haproxy, folder, services))),
+    )
   const consul = comparison.findPeer('Consul', 'consul')
-  if (consul) checkers.push(await startConsul(consul, folder, services))
+  if (consul)
+    checkers.push(
+      ...(await comparison.start('Consul', () => startConsul(consul, folder, services))),
+    )
   for (const { server } of checkers) stack.use(server)
   // Consul runs an instance's first check within its interval.
   await sleep(isTiny ? 0 : 1.5 * SPREAD_MS)
@@ -92,7 +98,12 @@ export async function compareReactions(comparison: Comparison): Promise<void> {
   const restarting = services.filter(({ fault }) => fault.kind === 'restart')
   if (restarting.length === 0) return
   showProgress('Restarting the instances')
-  record(comparison, 'Back', restarting, await timeRestarts(restarting, checkers, spreadMs))
+  record(
+    comparison,
+    'Back',
+    restarting,
+    await timeRestarts(comparison, restarting, checkers, spreadMs),
+  )
 }
 
 /** Records the mean of each round, and notes the mean of all faults. */
@@ -143,6 +154,7 @@ function mean(values: readonly number[]): number {
  * taken the instance back, if that checker has taken it out at all.
  */
 async function timeRestarts(
+  comparison: Comparison,
   services: readonly Service[],
   checkers: readonly Checker[],
   spreadMs: number,
@@ -161,7 +173,7 @@ async function timeRestarts(
     const delays = new Map<string, number>()
     const out = new Set<string>()
     while (openedAt.size < victims.length || out.size > 0) {
-      if (performance.now() > deadline) throw new Error(`${checker.server.name} kept one out`)
+      if (performance.now() > deadline) throw new Error('it kept a restarted instance out')
       await sleep(POLL_MS)
       const healthy = new Set(await checker.readHealthy())
       for (const { ip } of victims) {
@@ -171,8 +183,12 @@ async function timeRestarts(
     }
     return [checker, delays]
   }
-  const [delays] = await Promise.all([Promise.all(checkers.map(watch)), ...restarts])
-  return new Map(delays)
+  const rows = services.map(({ fault }) => `Back after ${fault.name}`)
+  const watches = checkers.map((each) =>
+    comparison.attempt(each.server.name, rows, () => watch(each)),
+  )
+  const [delays] = await Promise.all([Promise.all(watches), ...restarts])
+  return new Map(delays.filter((each) => each !== undefined))
 }
 
 /** Breaks or repairs the victims, and returns the milliseconds until each checker has followed. */
@@ -196,7 +212,10 @@ async function timeChanges(
   const watch = async (checker: Checker): Promise<[Checker, Map<string, number>]> => {
     const delays = new Map<string, number>()
     for (; delays.size < changes.length && performance.now() < deadline; await sleep(POLL_MS)) {
-      const healthy = new Set(await checker.readHealthy())
+      // A checker that never responds again lacks its delays, and so fails its rows.
+      const addresses = await checker.readHealthy().catch(() => undefined)
+      if (addresses === undefined) continue
+      const healthy = new Set(addresses)
       for (const [ip, at] of changedAt) {
         if (healthy.has(ip) === isRepair) delays.getOrInsert(ip, performance.now() - at)
       }

@@ -35,14 +35,21 @@ export async function compareRecords(comparison: Comparison): Promise<void> {
   const primaries = isWanted ? await preparePrimaries(comparison, size) : []
   for (let round = 0; round < (start ? rounds : 0); round++) {
     for (const primary of primaries) {
-      await using server = await startServing(primary, [SERVER_CORE, CLIENT_CORE])
-      comparison.record(server, { row: start ?? '', value: server.readyMs, unit: ' ms' })
+      const row = start ?? ''
+      await comparison.attempt(primary.name, [row], async () => {
+        await using server = await startServing(primary, [SERVER_CORE, CLIENT_CORE])
+        comparison.record(server, { row, value: server.readyMs, unit: ' ms' })
+      })
     }
   }
   if (memory ?? update) {
     await using stack = new AsyncDisposableStack()
     const all: Updated[] = []
-    for (const primary of primaries) all.push(await startUpdated(stack, primary))
+    const rows = [memory, update].filter((row) => row !== undefined)
+    for (const primary of primaries)
+      await comparison.attempt(primary.name, rows, async () =>
+        all.push(await startUpdated(stack, primary)),
+      )
     if (memory) await comparison.recordSettledMemory({ [memory]: all })
     if (update) {
       await comparison.takeTurns(update, all, {
@@ -121,8 +128,12 @@ async function compareWithSecondaries(
   if (knot === undefined) return
   await using stack = new AsyncDisposableStack()
   const all: Updated[] = []
-  for (const primary of primaries)
-    all.push(await startUpdated(stack, primary, await prepareKnot(knot, comparison.options.folder)))
+  for (const primary of primaries) {
+    const secondary = await prepareKnot(knot, comparison.options.folder)
+    await comparison.attempt(primary.name, [row], async () =>
+      all.push(await startUpdated(stack, primary, secondary)),
+    )
+  }
   await comparison.takeTurns(row, all, {
     warmUpSeconds: () => 4,
     measure: async (updated, seconds) => {

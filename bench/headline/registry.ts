@@ -34,7 +34,7 @@ interface ConnectedRegistry extends Contender {
  * lose its clients if it were suspended.
  */
 export async function compareRegistries(comparison: Comparison): Promise<void> {
-  const { only, isTiny } = comparison.options
+  const { only } = comparison.options
   const loadRows = [...LOADS.map(({ row }) => row), ...LARGE_SIZES.map(largeServiceRow)]
   const rows = [START, IDLE_MEMORY, HEARTBEAT, PUSH, FIRST_PUSH, ...loadRows]
   if (!rows.some((row) => only.test(row))) return
@@ -45,16 +45,21 @@ export async function compareRegistries(comparison: Comparison): Promise<void> {
   if (only.test(IDLE_MEMORY)) await comparison.recordSettledMemory({ [IDLE_MEMORY]: registries })
   for (const load of LOADS.filter(({ row }) => only.test(row))) {
     using connections = new DisposableStack()
-    const connected = await connect(registries, load.prepare, isTiny, connections)
+    const connected = await connect(comparison, registries, load, connections)
     await comparison.takeTurns(load.row, connected, {
       warmUpSeconds,
       measure: (registry, seconds) => measureRequests(registry, load, seconds),
     })
-    if (load.memoryRow) comparison.recordMemory(load.memoryRow, registries)
+    if (load.memoryRow) comparison.recordMemory(load.memoryRow, connected)
   }
   if (only.test(PUSH)) {
     using connections = new DisposableStack()
-    const connected = await connect(registries, joinSharedService, isTiny, connections)
+    const connected = await connect(
+      comparison,
+      registries,
+      { row: PUSH, prepare: joinSharedService },
+      connections,
+    )
     await sleep(2 * PUSH_PAUSE_MS)
     await comparison.takeTurns(PUSH, connected, { warmUpSeconds, measure: measurePushes })
   }
@@ -75,8 +80,10 @@ async function compareFirstPushes(
   const connected: ConnectedRegistry[] = []
   for (const { server, httpPort } of registries) {
     const clients = stack.use(new PacedClients(10))
-    await clients.connect(httpPort + GRPC_PORT_OFFSET, joinSharedService)
-    connected.push({ server, clients })
+    await comparison.attempt(server.name, [FIRST_PUSH], async () => {
+      await clients.connect(httpPort + GRPC_PORT_OFFSET, joinSharedService)
+      connected.push({ server, clients })
+    })
   }
   await comparison.takeTurns(FIRST_PUSH, connected, {
     warmUpSeconds: () => 0,
@@ -100,8 +107,10 @@ async function compareLargeService(
     const service = stack.use(
       new LargeService(server, comparison.options.isTiny ? size / 10 : size),
     )
-    await service.connect(httpPort + GRPC_PORT_OFFSET)
-    services.push(service)
+    await comparison.attempt(server.name, [largeServiceRow(size)], async () => {
+      await service.connect(httpPort + GRPC_PORT_OFFSET)
+      services.push(service)
+    })
   }
   await comparison.takeTurns(largeServiceRow(size), services, {
     warmUpSeconds,
@@ -129,30 +138,40 @@ async function startRegistries(
     comparison.note('Nacos is left out, because --nacos gives no command for it.')
     return registries
   }
+  const started = await comparison.start(NACOS, () => startNacos(nacos, folder))
+  return [
+    ...registries,
+    ...started.map((server) => ({ server: stack.use(server), httpPort: NACOS_PORT })),
+  ]
+}
+
+async function startNacos(command: string, folder: string): Promise<BenchProcess> {
   if (await isListening(NACOS_PORT)) throw new Error(`another server uses port ${NACOS_PORT}`)
   const url = `http://127.0.0.1:${NACOS_PORT}/nacos/v1/ns/instance/list?serviceName=x`
-  const server = await BenchProcess.start({
+  return BenchProcess.start({
     name: NACOS,
     cores: [SERVER_CORE],
-    command: ['env', '-C', mkdtempSync(`${folder}/nacos-`), 'sh', '-c', `exec env ${nacos}`],
+    command: ['env', '-C', mkdtempSync(`${folder}/nacos-`), 'sh', '-c', `exec env ${command}`],
     isReady: async () => (await fetch(url)).ok,
     readyWithinMs: 300_000,
   })
-  return [...registries, { server: stack.use(server), httpPort: NACOS_PORT }]
 }
 
+/** Returns the registries that have accepted the clients. */
 async function connect(
+  comparison: Comparison,
   registries: readonly Registry[],
-  prepare: GrpcLoad['prepare'],
-  isTiny: boolean,
+  { row, memoryRow, prepare }: Pick<GrpcLoad, 'row' | 'memoryRow' | 'prepare'>,
   stack: DisposableStack,
 ): Promise<readonly ConnectedRegistry[]> {
   const connected: ConnectedRegistry[] = []
   for (const { server, httpPort } of registries) {
     showProgress(`Connecting clients to ${server.name}`)
-    const clients = stack.use(new PacedClients(isTiny ? 100 : 1_000))
-    await clients.connect(httpPort + GRPC_PORT_OFFSET, prepare)
-    connected.push({ server, clients })
+    const clients = stack.use(new PacedClients(comparison.options.isTiny ? 100 : 1_000))
+    await comparison.attempt(server.name, memoryRow ? [row, memoryRow] : [row], async () => {
+      await clients.connect(httpPort + GRPC_PORT_OFFSET, prepare)
+      connected.push({ server, clients })
+    })
   }
   return connected
 }

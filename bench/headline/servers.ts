@@ -16,17 +16,19 @@ interface CairnPlan {
   /** The contents of zone files, by their names. */
   readonly zones?: Readonly<Record<string, string>>
   readonly core?: number
+  /** The only address to listen on, and the port for DNS. */
+  readonly address?: { readonly ip: string; readonly port: number }
 }
 
-/** Starts a build on free ports of loopback, without the settings of an installed Cairn. */
+/** Starts a build without the settings of an installed Cairn, by default on ports of loopback. */
 export async function startBuild(
   name: string,
   command: string,
-  { folder, flags = [], zones = {}, core = SERVER_CORE }: CairnPlan,
+  { folder, flags = [], zones = {}, core = SERVER_CORE, address }: CairnPlan,
 ): Promise<StartedCairn> {
   const directory = mkdtempSync(`${folder}/cairn-`)
   const httpPort = await freeHttpPort()
-  const dnsPort = await findFreePort()
+  const dnsPort = address?.port ?? (await findFreePort())
   for (const [file, text] of Object.entries({ ...zones, 'cairn.toml': '' }))
     writeFileSync(`${directory}/${file}`, text)
   const server = await BenchProcess.start({
@@ -40,9 +42,11 @@ export async function startBuild(
       `--dns.zones-dir=${directory}`,
       `--http.port=${httpPort}`,
       `--dns.port=${dnsPort}`,
+      ...(address ? [`--server.listen=${address.ip}`] : []),
       ...flags,
     ],
-    isReady: async () => (await fetch(`http://127.0.0.1:${httpPort}/readyz`)).ok,
+    isReady: async () =>
+      (await fetch(`http://${address?.ip ?? '127.0.0.1'}:${httpPort}/readyz`)).ok,
   })
   return { server, httpPort, dnsPort }
 }
@@ -57,8 +61,8 @@ export function startProgram(
   return BenchProcess.start({ name, command, cores: [core], isReady: () => isListening(port) })
 }
 
-export async function isListening(port: number): Promise<boolean> {
-  const socket = connect(port, '127.0.0.1')
+export async function isListening(port: number, ip: string = '127.0.0.1'): Promise<boolean> {
+  const socket = connect(port, ip)
   try {
     await once(socket, 'connect')
     return true

@@ -121,7 +121,9 @@ function formatRules(field: string, addresses: readonly string[], action: string
   return rules.join(' ')
 }
 
+/** Adds the usual prefix length, unless the address has one. */
 function withPrefix(address: string): string {
+  if (address.includes('/')) return address
   return isIPv6(address) ? `${address}/64 nodad` : `${address}/24`
 }
 

@@ -18,8 +18,14 @@ interface TinyRun {
 
 const RUNS: readonly TinyRun[] = [
   {
-    command: 'headline.bench.ts --tiny --rounds 1 --seconds 1 --dist dist --baseline dist',
+    command:
+      'headline.bench.ts --tiny --rounds 1 --seconds 1 --faults 1 --dist dist --baseline dist',
     figure: /Forwarded.* \d+ µs[^]*heartbeat.* \d+ µs[^]*HTTP checks.* \d+ MiB[^]*secondary.*\d%/,
+  },
+  {
+    command:
+      'headline.bench.ts --tiny --faults 1 --routes direct,dnsmasq,coredns --only requests:.Hang --dist dist',
+    figure: /direct: Node +\| \d[^]*dnsmasq: Node +\| \d[^]*(CoreDNS: Node +\| \d|CoreDNS is left)/,
   },
   {
     command: 'dns.bench.ts --names 100 --mix a --flight spread --rounds 1 --seconds 1',

@@ -995,6 +995,14 @@ groups:
           summary: >-
             {{ $labels.instance }} keeps refusing services to a network that is not nearby.
           runbook_url: docs/operations/alerts.md#cairnnetworkrefused
+      - alert: CairnNetworkLimited
+        expr: max by (job, instance) (cairn_server_problems{problem="network_limited"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $labels.instance }} keeps dropping queries of a network that exceeds the rate limit.
+          runbook_url: docs/operations/alerts.md#cairnnetworklimited
       - alert: CairnMemberDuplicated
         expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
         for: 1m

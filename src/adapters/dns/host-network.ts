@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isResourceShortage } from '../../kernel/errors.ts'
-import { readKernelAddresses, type KernelAddresses } from './kernel-addresses.ts'
+import { readKernelAddresses, readOnLinkRoutes, type KernelAddresses } from './kernel-addresses.ts'
 import {
+  attachedNets,
   expandWildcards,
   hasWildcard,
   readInterfaceAddresses,
@@ -14,6 +15,7 @@ const EXTRA_ADDRESSES_MAX = 256
 interface AddressSources {
   readonly readInterfaceAddresses: () => readonly InterfaceAddress[]
   readonly readKernelAddresses: () => KernelAddresses
+  readonly readOnLinkRoutes: () => readonly string[]
 }
 
 /** The addresses and networks of a running server's host, as of the last `refresh`. */
@@ -22,10 +24,11 @@ export class HostNetwork {
   readonly #sources: AddressSources
   #interfaces: readonly InterfaceAddress[]
   #extraAddresses: readonly string[] = []
+  #attached: readonly string[] = []
 
   constructor(
     listen: readonly string[],
-    sources: AddressSources = { readInterfaceAddresses, readKernelAddresses },
+    sources: AddressSources = { readInterfaceAddresses, readKernelAddresses, readOnLinkRoutes },
   ) {
     this.#listen = listen
     this.#sources = sources
@@ -38,28 +41,34 @@ export class HostNetwork {
     return this.#interfaces
   }
 
+  /** The networks to which the host is directly attached, in CIDR notation. */
+  get attached(): readonly string[] {
+    return this.#attached
+  }
+
   /**
    * The further addresses that a wildcard in `server.listen` covers: local host routes, and the
    * addresses of interfaces that are down or never had a carrier. They are only for listeners.
-   * A route says nothing about who is nearby, so it must not let anybody forward.
+   * A local route says nothing about who is nearby, so it must not let anybody forward.
    */
   get extraAddresses(): readonly string[] {
     return this.#extraAddresses
   }
 
-  /** Reads the addresses again. Returns true if `interfaces` has changed. */
+  /** Reads the addresses again. Returns true if `interfaces` or `attached` has changed. */
   refresh(): boolean {
-    const before = this.#interfaces
+    const before = [this.#interfaces, this.#attached]
     try {
       this.#read()
     } catch (error) {
       if (!isResourceShortage(error)) throw error
     }
-    return !isDeepStrictEqual(before, this.#interfaces)
+    return !isDeepStrictEqual(before, [this.#interfaces, this.#attached])
   }
 
   #read(): void {
     const running = this.#sources.readInterfaceAddresses()
+    const routes = this.#sources.readOnLinkRoutes()
     const listed = new Set(running.map(({ address }) => address))
     const unlisted = this.#interfaces.filter(({ address }) => !listed.has(address))
     const needsKernel = unlisted.length > 0 || hasWildcard(this.#listen)
@@ -72,6 +81,7 @@ export class HostNetwork {
       return local.has(info.address) && hasNetwork
     }
     this.#interfaces = [...running, ...unlisted.filter(isAssigned)]
+    this.#attached = attachedNets(this.#interfaces, routes)
     const known = new Set(expandWildcards(this.#listen, this.#interfaces))
     const candidates = Array.from(local, (address) => ({ address }))
     this.#extraAddresses = expandWildcards(this.#listen, candidates)

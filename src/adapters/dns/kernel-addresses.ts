@@ -2,6 +2,7 @@
 import { closeSync, openSync, readSync } from 'node:fs'
 import { SocketAddress } from 'node:net'
 import { isResourceShortage } from '../../kernel/errors.ts'
+import { formatIpBytes } from '../../kernel/ip.ts'
 
 /** A router's tables can take hundreds of megabytes, and seconds to print. */
 const TABLE_BYTES_MAX = 2 ** 20
@@ -10,6 +11,9 @@ const CHUNK_BYTES = 4_096
 /** Duplicate address detection runs or has failed. Only an optimistic address can then be bound. */
 const IFA_F_TENTATIVE = 0x40
 const IFA_F_OPTIMISTIC = 0x04
+
+const RTF_GATEWAY = 0x0002
+const RTF_REJECT = 0x0200
 
 const oversizedTables = new Set<string>()
 
@@ -32,6 +36,41 @@ export function readKernelAddresses(): KernelAddresses {
 export function readTentativeAddresses(): ReadonlySet<string> {
   const { usable, tentative } = parseIPv6Addresses(readTable('/proc/net/if_inet6'))
   return new Set(tentative).difference(new Set(usable))
+}
+
+/** Returns the networks that the host reaches without a gateway, in CIDR notation. */
+export function readOnLinkRoutes(): readonly string[] {
+  return parseOnLinkRoutes(readTable('/proc/net/route'), readTable('/proc/net/ipv6_route'))
+}
+
+export function parseOnLinkRoutes(v4Table: string, v6Table: string): readonly string[] {
+  const v4 = splitRows(v4Table)
+    .slice(1)
+    .filter(([device = '', , , flags = '']) => isOnLink(device, flags))
+    .map(([, network = '', , , , , , mask = '']) => {
+      // The kernel prints both as little-endian numbers on the supported processors.
+      const bits = Number.parseInt(mask, 16).toString(2).replaceAll('0', '').length
+      return `${formatIpBytes(Uint8Array.fromHex(network).toReversed())}/${bits}`
+    })
+  const v6 = splitRows(v6Table)
+    .filter((row) => isOnLink(row[9] ?? '', row[8] ?? ''))
+    .map(([network = '', bits = '']) => {
+      return `${formatIpBytes(Uint8Array.fromHex(network))}/${Number.parseInt(bits, 16)}`
+    })
+  return [...v4, ...v6]
+}
+
+function splitRows(table: string): readonly (readonly string[])[] {
+  return table
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => line.trim().split(/\s+/))
+}
+
+/** A route that drops its packets has the device `*` or `lo`. */
+function isOnLink(device: string, flags: string): boolean {
+  const isDirect = (Number.parseInt(flags, 16) & (RTF_GATEWAY | RTF_REJECT)) === 0
+  return isDirect && device !== 'lo' && device !== '*'
 }
 
 /** Returns the host routes of the table `local`. The routes of other tables cannot be bound. */

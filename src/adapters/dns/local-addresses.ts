@@ -1,4 +1,5 @@
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os'
+import { AddressSet } from '../../core/dns/message/address-set.ts'
 import { readTentativeAddresses } from './kernel-addresses.ts'
 
 /**
@@ -65,7 +66,24 @@ export function localNets(interfaces: Addresses): readonly number[] {
   return [...new Set(nets)]
 }
 
-/** Returns the networks in which the host has an address, except loopback, in CIDR notation. */
-export function attachedNets(interfaces: readonly InterfaceAddress[]): readonly string[] {
-  return interfaces.flatMap(({ internal, cidr }) => (internal || cidr === null ? [] : [cidr]))
+/** An on-link route that is wider than this is a VPN's way to the Internet, and no link. */
+const LINK_BITS_MIN = { v4: 16, v6: 48 } as const
+
+/**
+ * Returns the networks in which the host has an address, except loopback, in CIDR notation. DHCPv6
+ * and some clouds give an address a longer prefix than its link, so those of the `onLinkRoutes`
+ * that contain an address count too.
+ */
+export function attachedNets(
+  interfaces: readonly InterfaceAddress[],
+  onLinkRoutes: readonly string[],
+): readonly string[] {
+  const external = interfaces.filter(({ internal }) => !internal)
+  const links = onLinkRoutes.filter((route) => {
+    const bitsMin = route.includes(':') ? LINK_BITS_MIN.v6 : LINK_BITS_MIN.v4
+    if (Number(route.split('/')[1]) < bitsMin) return false
+    const network = new AddressSet([route])
+    return external.some(({ address }) => network.hasAddress(address))
+  })
+  return [...new Set([...external.flatMap(({ cidr }) => cidr ?? []), ...links])]
 }

@@ -132,7 +132,7 @@ export interface KeptSocket {
 
 /** The settings of a DNS worker that follow the host's addresses and name servers. */
 export type ClientNetworks = Pick<WorkerForwardSettings, 'allow'> &
-  Pick<ResponderSettings, 'askers'>
+  Pick<ResponderSettings, 'askers'> & { readonly rateExempt: readonly string[] }
 
 /** Messages from the main thread to a DNS worker. */
 export type ToWorker =
@@ -185,6 +185,7 @@ export type FromWorker =
   | { readonly kind: 'forward_event'; readonly event: ForwardEvent }
   /** A client that is not nearby has asked for an existing service. */
   | { readonly kind: 'service_withheld'; readonly client: RefusedClient }
+  | { readonly kind: 'rate_limited'; readonly client: RefusedClient }
   | ForwardStatusReply
   | FromTransferProxy
   | FromUpdateGate

@@ -92,6 +92,8 @@ interface RunningWorker {
 export class DnsWorkerPool {
   /** Receives some of the clients that are refused a service because they are not nearby. */
   onServiceWithheld: ((client: RefusedClient) => void) | undefined
+  /** Receives clients whose queries for existing names exceed the rate limit. */
+  onRateLimited: ((client: RefusedClient) => void) | undefined
   /** Handles zone transfers. Undefined while no client is allowed to request them. */
   transfers: Pick<TransferThread, 'handle' | 'dropWorker'> | undefined
   /** Applies dynamic updates. Set it before the workers get a stored zone. */
@@ -218,7 +220,8 @@ export class DnsWorkerPool {
   setNetworks(networks: ClientNetworks): void {
     const forward = { ...this.#shared.forward, allow: networks.allow }
     const responder = { ...this.#shared.responder, askers: networks.askers }
-    this.#shared = { ...this.#shared, forward, responder }
+    const settings = { ...this.#shared.gate.settings, exempt: networks.rateExempt }
+    this.#shared = { ...this.#shared, forward, responder, gate: { ...this.#shared.gate, settings } }
     this.#sendAll({ kind: 'networks', networks })
   }
 
@@ -380,6 +383,7 @@ export class DnsWorkerPool {
       else if (message.kind === 'realtime_refused') this.#reportRealtimeDenied(index, message.code)
       else if (message.kind === 'forward_event') this.#logForwarding(index, message.event)
       else if (message.kind === 'service_withheld') this.onServiceWithheld?.(message.client)
+      else if (message.kind === 'rate_limited') this.onRateLimited?.(message.client)
       else if (message.kind === 'forward_news') this.#forwardRequests.onReply(message)
       else if (message.kind === 'update' || message.kind === 'update_rejected')
         void (this.updates && relayUpdate(this.updates, message, (to) => this.#send(worker, to)))

@@ -98,6 +98,7 @@ class DnsWorker {
   readonly #counters: AnswerCounters
   readonly #rng: Rng
   readonly #cookies: ServerCookies
+  readonly #gate: RrlPolicy
   readonly aliases: NameAliases
   readonly #forwarding: WorkerForwarding
   readonly #forwardedDomains = new ForwardedDomains()
@@ -118,7 +119,7 @@ class DnsWorker {
     this.aliases = makeNameAliases(data.groupAliases, data.namespaceAliases)
     const transfer = transferSettings(data, this.transfers)
     this.#cookies = new ServerCookies(data.gate.secrets)
-    const gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table)
+    const gate = (this.#gate = new RrlPolicy(this.#cookies, data.gate.settings, data.gate.table))
     const emptyAnswers = data.emptyAnswers && new EmptyAnswers(data.emptyAnswers)
     const forwardedDomains = this.#forwardedDomains
     forwardedDomains.set(data.forward.routing.domains)
@@ -128,7 +129,7 @@ class DnsWorker {
     const hooks = { updates, rrl: gate, monotonicNow, emptyAnswers, forwardedDomains }
     const callers = (this.#callers = data.callers && new LookupQueue(data.callers, data.worker))
     const visibility = (this.visibility = data.responder.visibility ?? { views: [] })
-    const live = { nameAliases: this.aliases, visibility, onServiceWithheld: reportWithheld }
+    const live = { nameAliases: this.aliases, visibility, ...REPORTERS }
     const settings = { ...data.responder, ...live, transfer, callers, ...hooks }
     const rng = (this.#rng = new SeededRng(data.seed))
     this.setQueryLog(data.queryLog)
@@ -324,7 +325,8 @@ class DnsWorker {
     this.#forwarding.setRouting(routing)
   }
 
-  setNetworks({ allow, askers }: ClientNetworks): void {
+  setNetworks({ allow, rateExempt, askers }: ClientNetworks): void {
+    this.#gate.setExempt(rateExempt)
     this.#forwarding.setAllowed(allow)
     Object.assign(this.#askers, askers)
   }
@@ -499,10 +501,16 @@ async function loadTlsServers(identity: TlsIdentity): Promise<TlsServerFactories
   }
 }
 
-const reportWithheld = limitRefusalReports(
-  (client) => post({ kind: 'service_withheld', client }),
-  monotonicNow,
-)
+const REPORTERS: Pick<ResponderSettings, 'onServiceWithheld' | 'onRateLimited'> = {
+  onServiceWithheld: limitRefusalReports(
+    (client) => post({ kind: 'service_withheld', client }),
+    monotonicNow,
+  ),
+  onRateLimited: limitRefusalReports(
+    (client) => post({ kind: 'rate_limited', client }),
+    monotonicNow,
+  ),
+}
 const data: DnsWorkerData = workerData
 const worker = new DnsWorker(data, data.tls && (await loadTlsServers(data.tls)))
 parentPort?.on('message', (message: ToWorker) => {

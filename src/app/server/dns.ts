@@ -1,4 +1,5 @@
-import { AddressSet } from '../../core/dns/message/address-set.ts'
+import { RefusedNetworks } from '../../core/dns/locality/refused-networks.ts'
+import type { DnsClient } from '../../core/dns/message/client.ts'
 import { randomBytes } from 'node:crypto'
 import { resolve } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -88,6 +89,7 @@ export class DnsSubsystem {
   readonly network: HostNetwork
   readonly callers: CallerKeeper
   readonly #follower: NetworkFollower
+  readonly #limited = new RefusedNetworks()
   readonly #memory: TableMemory
   readonly #table: ZoneTable
   readonly #zones: ZoneFiles
@@ -171,9 +173,10 @@ export class DnsSubsystem {
     const deps = { network, workers, forwarding, table, publisher, clock, telemetry }
     const visibility = (this.visibility = new DnsVisibility(settings, deps))
     workers.onServiceWithheld = (client) => visibility.recordRefusal(client)
+    workers.onRateLimited = (client) => this.#limited.record(client, clock.now())
     this.#follower = new NetworkFollower(settings, { ...deps, visibility })
     this.history = new DnsTimeSeries(clock, () => this.workers.counters)
-    const responder = this.#withLiveSettings(shared.responder, settings.dns)
+    const responder = this.#withLiveSettings(shared.responder)
     const rng = new SeededRng(randomBytes(4).readInt32LE(0))
     this.explainer = new Explainer(memory, responder, rng)
     this.forChecks = this.#createOwnDns(new HostAnswers(memory, responder, rng))
@@ -185,16 +188,13 @@ export class DnsSubsystem {
   }
 
   /** Returns the settings with which this thread computes answers as the workers do. */
-  #withLiveSettings(
-    settings: DnsWorkerData['responder'],
-    { rrlExempt }: Settings['dns'],
-  ): ResponderSettings {
+  #withLiveSettings(settings: DnsWorkerData['responder']): ResponderSettings {
     const live = {
       nameAliases: this.#aliases,
       forwardedDomains: this.forwarding.domains,
       askers: this.#follower.askers,
       visibility: this.visibility.current,
-      rateExempt: new AddressSet(rrlExempt.map(({ text }) => text)),
+      isRateExempt: (client: DnsClient) => this.#follower.rateExempt.has(client),
     }
     return { ...settings, ...live }
   }
@@ -274,6 +274,11 @@ export class DnsSubsystem {
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
     }
+  }
+
+  /** Returns the networks whose queries for existing names the rate limit has lately dropped. */
+  listLimited(now: number): readonly string[] {
+    return this.#limited.list(this.#follower.rateExempt, now)
   }
 
   /** Sets the DNS aliases of namespaces, as a map from label to namespace ID. */

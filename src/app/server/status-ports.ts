@@ -86,6 +86,7 @@ function createDnsPort({ dns, namespaceSettings }: StatusSources): StatusPorts['
     countUnsentResponses: () => sumOverWorkers(dns, 'drop_send'),
     zoneDelivery: () => dns.zoneDelivery,
     listRefusedNetworks: () => dns.visibility.listRefused(),
+    listLimitedNetworks: (now) => dns.listLimited(now),
     listNamespaceFaults: () => namespaceSettings.listFaults(),
     querySelf: () => dns.workers.findFailure(),
     readForwarding: () => dns.forwarding.read(),

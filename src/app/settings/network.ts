@@ -1,4 +1,5 @@
 import { parseIpBytes } from '../../kernel/ip.ts'
+import { parseChoice } from '../../kernel/keywords.ts'
 import { formatTomlString, stringType, type SettingType } from './value-types.ts'
 
 /** An IP network in CIDR form, as an address and a prefix length. */
@@ -27,6 +28,16 @@ export function readNetwork(written: string): Network | undefined {
   if (length === undefined) return { octets: bytes, bits: bitsMax, text }
   const bits = /^\d{1,3}$/.test(length) ? Number(length) : Number.NaN
   return bits <= bitsMax ? { octets: bytes, bits, text } : undefined
+}
+
+/** Returns the setting type for a network in CIDR notation, or a keyword that stands for several. */
+export function networkOrKeyword(keyword: string): SettingType<string> {
+  const parse = (text: string): string | undefined =>
+    readNetwork(text)?.text ?? parseChoice(text, [keyword])
+  return {
+    ...stringType(`a network such as 10.0.0.0/8, or ${keyword}`, parse),
+    acceptsLocalhost: true,
+  }
 }
 
 /** Parses a space-separated list of built-in default networks. */

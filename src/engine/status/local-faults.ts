@@ -45,6 +45,8 @@ export function* readLocalFaults(
   yield* sources.dns.listNamespaceFaults()
   const networks = sources.dns.listRefusedNetworks()
   if (networks.length > 0) yield serverFault('network_refused', '', networks.join(', '))
+  const limited = sources.dns.listLimitedNetworks(clock.now())
+  if (limited.length > 0) yield serverFault('network_limited', '', limited.join(', '))
   yield* engine.records.listFaults()
   yield* engine.aliasTargets.listFaults()
   yield* engine.deletedNames.listFaults()

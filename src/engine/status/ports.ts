@@ -65,6 +65,8 @@ interface DnsPort {
   zoneDelivery(): ZoneDelivery
   /** Lists the networks that are not nearby, and have lately asked for existing services. */
   listRefusedNetworks(): readonly string[]
+  /** Lists the networks whose queries for existing names have lately exceeded the rate limit. */
+  listLimitedNetworks(now: number): readonly string[]
   /** Lists the views and other settings that name a namespace in vain. */
   listNamespaceFaults(): readonly ServerFault[]
   /** Sends queries to the server's own UDP listeners. */

@@ -1,7 +1,10 @@
 import { expect, test, vi } from 'vitest'
 import { HostNetwork } from '../../../src/adapters/dns/host-network.ts'
-import { parseIPv6Addresses, parseHostRoutes } from '../../../src/adapters/dns/kernel-addresses.ts'
-import { attachedNets } from '../../../src/adapters/dns/local-addresses.ts'
+import {
+  parseIPv6Addresses,
+  parseHostRoutes,
+  parseOnLinkRoutes,
+} from '../../../src/adapters/dns/kernel-addresses.ts'
 
 const ETH0 = { address: '100.64.0.1', cidr: '100.64.0.1/24', internal: false }
 
@@ -12,6 +15,7 @@ function createHost(listen: string, routes: readonly string[] = []) {
       local: [ETH0.address, ...routes],
       broadcast: ['100.64.0.255'],
     })),
+    readOnLinkRoutes: vi.fn((): readonly string[] => []),
   }
   return { ...sources, network: new HostNetwork([listen], sources) }
 }
@@ -39,7 +43,7 @@ test('a local route that replaces an address keeps its listener, but not its net
 test('a narrower prefix replaces the former network', () => {
   const { network, readInterfaceAddresses } = createHost('0.0.0.0')
   readInterfaceAddresses.mockReturnValue([{ ...ETH0, cidr: '100.64.0.1/30' }])
-  expect([network.refresh(), attachedNets(network.interfaces)]).toEqual([true, ['100.64.0.1/30']])
+  expect([network.refresh(), network.attached]).toEqual([true, ['100.64.0.1/30']])
 })
 
 test('a local route adds a listener to a wildcard of its family, but no network', () => {
@@ -83,4 +87,29 @@ fd000000000000000000000000000003 02 40 00 44     eth0
     usable: ['fd00::1', 'fd00::3'],
     tentative: ['fd00::2'],
   })
+})
+
+test('a new on-link route changes the attached networks', () => {
+  const { network, readOnLinkRoutes } = createHost('0.0.0.0')
+  readOnLinkRoutes.mockReturnValue(['100.64.0.0/20'])
+  expect([network.refresh(), network.attached]).toEqual([true, [ETH0.cidr, '100.64.0.0/20']])
+})
+
+test('routes with a gateway, and those that drop packets, are not on-link', () => {
+  const v4 = [
+    'Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT',
+    'eth0\t007100CB\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0',
+    'eth0\t0000010A\t017100CB\t0003\t0\t0\t0\t0000FFFF\t0\t0\t0',
+    '*\t0000020A\t00000000\t0001\t0\t0\t0\t0000FFFF\t0\t0\t0\n',
+  ]
+  const none = '0'.repeat(32)
+  const v6 = [
+    ['20010db80001', '00000001 eth0'],
+    ['20010db80002', '00000003 eth0'],
+    ['20010db80003', '00200200 lo'],
+  ].map(([net = '', end]) => `${net.padEnd(32, '0')} 40 ${none} 00 ${none} 00000400 1 0 ${end}`)
+  expect(parseOnLinkRoutes(v4.join('\n'), v6.join('\n'))).toEqual([
+    '203.0.113.0/24',
+    '2001:db8:1::/64',
+  ])
 })

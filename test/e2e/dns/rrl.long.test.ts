@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { queryOverTcp, DnsClient } from '../../support/dns-client.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
+import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 import { FloodSource } from '../../support/udp-flood.ts'
 
 /** Throughput under rate limiting is measured in bench/limits. */
@@ -57,6 +57,10 @@ test('a client over the rate limit gets TC or nothing, and others are unaffected
   const metrics = await (await sendRequest(`${server.url}/metrics`)).text()
   expect(metrics).toMatch(/cairn_dns_dropped_total\{cause="rate"\} [1-9]/)
   expect(metrics).toMatch(/cairn_dns_rate_slipped_total [1-9]/)
+  await eventually(async () => {
+    const { stdout } = await runCairn(['status', '--server', server.url])
+    expect(stdout).toContain('has dropped queries from 127.0.1.0/24 for existing names')
+  })
 })
 
 test('a client that is rate limited over UDP is answered over TCP', async () => {

@@ -150,6 +150,13 @@ describe.skipIf(!CAN_RUN)('cairn doctor', () => {
     expect(code).toBe(0)
   })
 
+  test('warns of a search domain with a wildcard', () => {
+    machine.write('/etc/resolv.conf', `nameserver ${ADDRESS}\nsearch wild.example.net\n`)
+    expect(doctor({ args: ['orders.nacos'] }).problems).toEqual([
+      expect.stringMatching(/^warn search: a wildcard in wild.example.net answers for services/),
+    ])
+  })
+
   test('reports a blocked gRPC port', () => {
     drop('tcp dport 9848')
     expectFailure({}, /^fail grpc: gRPC port 10.0.0.53:9848 does not respond.*Allow TCP port 9848/)

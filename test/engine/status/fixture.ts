@@ -140,6 +140,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       zones: () => [],
       countUnsentResponses: () => 0,
       listRefusedNetworks: () => [],
+      listLimitedNetworks: () => [],
       listNamespaceFaults: () => [],
       zoneDelivery: () => ({
         signatures: new Map(),

@@ -176,6 +176,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   tls_clients_refused: { engine: { plainClients: { refused: ['::1'] } } },
   sso_role_empty: { listeners: { emptySsoRoles: () => ['ops'] } },
   namespace_unmatched: { dns: { listNamespaceFaults: () => [serverFault('namespace_unmatched')] } },
+  network_limited: { dns: { listLimitedNetworks: () => ['198.51.100.0/24'] } },
   network_refused: { dns: { listRefusedNetworks: () => ['198.51.100.0/24'] } },
   start_blocked: { storage: { startFaults: () => [serverFault('start_blocked')] } },
   certificate_refused: { listeners: { listRefusedCertificates: () => ['dns.tls_cert expired'] } },

@@ -186,6 +186,7 @@ export class WorkerForwarding {
     const { forwardedNames } = this
     forwardedNames.now = now
     forwardedNames.isAllowed = forwardedNames.isEnabled && this.#allowed.has(client)
+    forwardedNames.isOverTcp = client.isTcp
     forwardedNames.resolved = results
     forwardedNames.isLastAttempt = results.length >= QUESTIONS_MAX
   }

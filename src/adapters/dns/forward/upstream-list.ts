@@ -45,6 +45,7 @@ export class UpstreamList {
         upstream.id ||= ++this.#lastId
         upstream.tier = server.tier
         upstream.isPrivate = server.isPrivate
+        upstream.isSecondOpinion = server.isSecondOpinion
         upstream.isOwn = isOwn(server)
         if (upstream.isOwn) upstream.failure = 'looping'
         return upstream

@@ -21,6 +21,7 @@ export type CheckName =
   | 'resolver'
   | 'cache'
   | 'shares'
+  | 'search'
   | 'lookup'
   | 'failover'
   | 'outside'

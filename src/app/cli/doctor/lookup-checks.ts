@@ -1,4 +1,5 @@
 /** Checks of what a program on this host experiences when it looks up a name. */
+import { randomBytes } from 'node:crypto'
 import { lookup } from 'node:dns/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expandName } from '../../../adapters/resolver/host-files.ts'
@@ -35,6 +36,29 @@ export async function completeName(
     candidates.flatMap((candidate) => sources.map((source) => probeName(source, candidate))),
   )
   return probes.find(({ response }) => hasRecords(response))?.query.name ?? fallback
+}
+
+/**
+ * Warns of each search domain that has a wildcard. The C library appends these domains to a name
+ * that has no address, and to a short name even before it tries the zone of services.
+ */
+export async function checkSearchDomains({ zone, host }: DnsSetup): Promise<readonly Finding[]> {
+  const [resolver] = host.resolvers
+  if (resolver === undefined) return []
+  const label = `cairn-${randomBytes(6).toString('hex')}`
+  const findings = host.search.map(async (domain, index): Promise<readonly Finding[]> => {
+    const resolves = async (name: string): Promise<boolean> =>
+      hasRecords((await probeName(resolver, `${name}.${domain}`)).response)
+    if (await resolves(`${label}.${zone}`)) {
+      const message = `a wildcard in ${domain} answers for services that have no address`
+      const advice = `Remove ${domain} from the search list, or end names with a dot: NAME.${zone}.`
+      return [warn('search', message, advice)]
+    }
+    if (host.search.indexOf(zone) <= index || !(await resolves(label))) return []
+    const message = `a wildcard in ${domain} answers for the short names of services`
+    return [warn('search', message, `Use full names, such as NAME.${zone}.`)]
+  })
+  return (await Promise.all(findings)).flat()
 }
 
 /** Resolves a name with `getaddrinfo`, which follows nsswitch.conf and the search list. */

@@ -10,7 +10,7 @@ import { dnsPortOf } from './find-dns-server.ts'
 import { findServer } from './find-server.ts'
 import { fail, skip, type Finding } from './finding.ts'
 import { readHostConfig } from './host-config.ts'
-import { checkFailover, checkLookup, completeName } from './lookup-checks.ts'
+import { checkFailover, checkLookup, checkSearchDomains, completeName } from './lookup-checks.ts'
 import { checkLiveMembers } from './member-checks.ts'
 import { checkCertificate, checkGrpc, GRPC_OFF, type HttpAddress } from './port-checks.ts'
 import { checkHost, checkOutside, checkResolvers, type DnsSetup } from './resolver-checks.ts'
@@ -94,11 +94,12 @@ async function checkDns(
     }
   }
   const setup: DnsSetup = { zone, server, members, probe, host: config }
-  const [resolvers, outside] = await Promise.all([
+  const [resolvers, search, outside] = await Promise.all([
     checkResolvers(setup),
+    checkSearchDomains(setup),
     checkOutside(setup, args.outside),
   ])
-  findings.push(checkHost(setup, name), ...resolvers)
+  findings.push(checkHost(setup, name), ...resolvers, ...search)
   const isExplained = findings.some(({ check, status }) => status === 'fail' && check !== 'status')
   const real = isExplained
     ? skip('lookup', 'fix the failures above first')

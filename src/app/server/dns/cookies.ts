@@ -22,7 +22,8 @@ export function createRateLimitData(
         slip: dns.rrlSlip,
         seed: [seeds.readInt32LE(0), seeds.readInt32LE(4)],
       },
-      exempt: dns.rrlExempt.map(({ text }) => text),
+      // `NetworkFollower` supplies them.
+      exempt: [],
       badCookie: dns.badCookie,
     },
     secrets,

@@ -4,13 +4,13 @@ import type {
   ForwardRouting,
   WorkerForwardSettings,
 } from '../../../adapters/dns/forward/worker-settings.ts'
-import { attachedNets, type InterfaceAddress } from '../../../adapters/dns/local-addresses.ts'
-import { isPrivateServer } from '../../../core/dns/forward/private-servers.ts'
+import { isOpenResolver, isPrivateServer } from '../../../core/dns/forward/private-servers.ts'
 import { formatUpstream, parseUpstream } from '../../../core/dns/forward/upstream-address.ts'
 import type { RouteSettings } from '../../../core/dns/forward/routes.ts'
 import { findServiceZone } from '../../settings/forward-warnings.ts'
 import { upstreamAddresses } from '../../settings/sections/dns/forward.ts'
 import type { Settings } from '../../settings/settings.ts'
+import { findSiteNetworks } from './site-networks.ts'
 
 /**
  * Builds the routes from the settings and the content of `dns.resolv_conf`. `attached` lists the
@@ -31,7 +31,9 @@ export function buildRouting(
       const server = formatUpstream({ address, port })
       const tier = tiers.findIndex((each) => each.includes(server))
       const isTrusted = dns.forwardTrusted.includes(server)
-      return { address, port, tier, isTrusted, isPrivate: isPrivate(server) }
+      // Only a public server can be listed first and still have moved behind others.
+      const isSecondOpinion = server === asListed.flat()[0] && tier > 0 && !isOpenResolver(address)
+      return { address, port, tier, isTrusted, isPrivate: isPrivate(server), isSecondOpinion }
     })
     return { suffix, servers }
   }
@@ -64,14 +66,6 @@ function putPrivateFirst(tiers: Tiers, isPrivate: (server: string) => boolean): 
   return [...privateTiers, ...publicTiers].filter((tier) => tier.length > 0)
 }
 
-/** Returns the client networks whose queries may be forwarded. */
-export function listAllowedNetworks(
-  dns: Settings['dns'],
-  interfaces: readonly InterfaceAddress[],
-): readonly string[] {
-  return dns.recursionAllow.flatMap((net) => (net === 'attached' ? attachedNets(interfaces) : net))
-}
-
 /**
  * Builds the forwarding configuration of each DNS worker. `DnsForwarding` supplies the routes, and
  * `NetworkFollower` the attached networks.
@@ -79,7 +73,7 @@ export function listAllowedNetworks(
 export function forwardData({ dns }: Settings): WorkerForwardSettings {
   return {
     routing: { isEnabled: false, routes: [], domains: [] },
-    allow: listAllowedNetworks(dns, []),
+    allow: findSiteNetworks(dns, []).mayForward,
     cacheBytes: Math.floor(dns.cacheBytes / dns.workers),
     staleMs: dns.serveStaleMs,
     ttlMax: dns.cacheTtlMax,

@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import { readHostNameServers } from '../../../adapters/dns/forward/resolv-conf.ts'
 import type { HostNetwork } from '../../../adapters/dns/host-network.ts'
-import { attachedNets, localNets } from '../../../adapters/dns/local-addresses.ts'
+import { localNets } from '../../../adapters/dns/local-addresses.ts'
 import type { DnsWorkerPool } from '../../../adapters/dns/worker-pool.ts'
 import type { ZoneTable } from '../../../core/dns/compile/zone-table.ts'
-import { INTERNAL_NETWORKS } from '../../../core/dns/message/private-networks.ts'
+import { AddressSet } from '../../../core/dns/message/address-set.ts'
 import type { KnownAskers } from '../../../core/dns/selection/asker.ts'
 import type { EngineClock } from '../../../engine/ports.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { Settings } from '../../settings/settings.ts'
-import { listAllowedNetworks } from './forward-settings.ts'
 import type { DnsForwarding } from './forwarding.ts'
 import { listOtherNameServers } from './other-name-servers.ts'
 import { listNameServers } from './settings.ts'
+import { findSiteNetworks } from './site-networks.ts'
 import type { DnsVisibility } from './visibility.ts'
 
 const POLL_MS = millis(5_000)
@@ -31,6 +31,8 @@ interface NetworkFollowerDeps {
 export class NetworkFollower implements Disposable {
   /** What the workers know of their askers, for the explainer. It is changed in place. */
   readonly askers: KnownAskers = { localNets: [], nameServers: [] }
+  /** The clients that the workers exempt from the rate limit. */
+  rateExempt: AddressSet = new AddressSet([])
   #settings: Settings
   readonly #deps: NetworkFollowerDeps
   #poll: Disposable | undefined
@@ -88,11 +90,14 @@ export class NetworkFollower implements Disposable {
   /** Returns false if the DNS table has no space for the new addresses. */
   #publish(): boolean {
     const { network, workers, forwarding, visibility, table } = this.#deps
-    const allow = listAllowedNetworks(this.#settings.dns, network.interfaces)
-    workers.setNetworks({ allow, askers: this.askers })
-    const attached = attachedNets(network.interfaces)
-    forwarding.setAttached(attached)
-    visibility.setNearby([...new Set([...INTERNAL_NETWORKS, ...attached, ...allow])])
+    const { nearby, mayForward, rateExempt } = findSiteNetworks(
+      this.#settings.dns,
+      network.attached,
+    )
+    this.rateExempt = new AddressSet(rateExempt)
+    workers.setNetworks({ allow: mayForward, rateExempt, askers: this.askers })
+    forwarding.setAttached(network.attached)
+    visibility.setNearby(nearby)
     try {
       table.setNameServers(listNameServers(this.#settings, network.interfaces))
       return true

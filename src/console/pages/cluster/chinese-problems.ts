@@ -225,6 +225,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '这些客户端收到 REFUSED，无法解析服务。',
     '如果它们属于你的站点，请将其网络加入 dns.recursion_allow 或视图，然后运行：',
   ],
+  network_limited: [
+    '{members} 的限速丢弃了来自 {detail} 的查询，而所查域名是存在的。',
+    '这些客户端的部分查询会变慢或失败。',
+    '如果它们属于你的站点，请将其网络加入 dns.rrl_exempt，然后运行：',
+  ],
   start_blocked: [
     '{members} 上的 Cairn 将无法再次启动：{detail}',
     '服务器仍使用已加载的内容运行，重启后将无法恢复。',

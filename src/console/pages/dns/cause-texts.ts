@@ -31,6 +31,7 @@ const CAUSES_ZH: Readonly<Record<CauseCode, (subject: string) => string>> = {
   recursion_refused: () => '不允许为该客户端转发（dns.recursion_allow）',
   special_use: (domain) => `${domain} 下的域名只有列入 dns.forward_zones 才会转发`,
   built_in: () => 'Cairn 自行应答这个特殊用途域名，且没有此类记录',
+  site_domain: () => '该域名只会发往内网上游服务器，而 Cairn 没有这样的上游',
   private_reverse: () => 'dns.forward_private_reverse 不允许将该查询发往上游服务器',
   single_label: () => 'dns.forward_single_labels 不允许将该域名发往上游服务器',
   upstream_nxdomain: () => '上游服务器表示该域名不存在',

@@ -12,8 +12,8 @@
  *    Without one, the name is not local.
  * 3. The encloser's flags decide, in this order. At or below a zone cut, the name is delegated. In
  *    a zone of the registry, it may be another spelling of a service's name (`#findVariant`). Below
- *    a DNAME, it is redirected. If the encloser has a wildcard, that answers. Otherwise the name
- *    does not exist.
+ *    a DNAME, it is redirected. If the encloser has a wildcard, that answers, unless the name is a
+ *    service's name with a search domain appended. Otherwise the name does not exist.
  *
  * `run` then corrects the result, in this order:
  *
@@ -92,6 +92,7 @@ export const LOOKUP_RESULT = {
  */
 export type Withheld = 'record' | 'service' | 'generated'
 
+const SERVICE_APEX: number = BLOCK_FLAG.APEX | BLOCK_FLAG.DYNAMIC
 const WILDCARD_LABEL = 0x2a
 /** The labels of `service.group.namespace`. Only such a name says which namespace it means. */
 const FULL_NAME_LABELS = 3
@@ -525,7 +526,7 @@ export class NameLookup {
     } else if (flags & BLOCK_FLAG.DNAME) {
       this.#setResult(LOOKUP_RESULT.DNAME, this.block)
     } else if (flags & BLOCK_FLAG.WILDCARD) {
-      this.#useWildcard(key, length, labelAt[encloser] ?? 0)
+      this.#useWildcard(key, length, labelAt, encloser)
     } else {
       this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
     }
@@ -573,16 +574,37 @@ export class NameLookup {
   }
 
   /** Looks up `*.ENCLOSER`. The main thread may have removed it since the encloser was read. */
-  #useWildcard(key: Uint8Array, length: number, encloserAt: number): void {
+  #useWildcard(key: Uint8Array, length: number, labelAt: Uint8Array, encloser: number): void {
+    const encloserAt = labelAt[encloser] ?? 0
+    const isForService = this.#isBelowServiceZone(key, labelAt, encloser)
     const wildcard = this.#wildcard
     wildcard[0] = 1
     wildcard[1] = WILDCARD_LABEL
     for (let i = encloserAt; i < length; i++) wildcard[2 + i - encloserAt] = key[i] ?? 0
-    const block = this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
+    const block = isForService
+      ? 0
+      : this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
     if (block !== 0) this.#setResult(LOOKUP_RESULT.WILDCARD, block)
     // Without its wildcard, a stored name outside all zones says nothing about names below it.
     else if (this.isLoose) this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
     else this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
+  }
+
+  /**
+   * Returns true if the first `count` labels form a name below the zone of services, as in
+   * `db.nacos.corp.example`. A C library asks for that name when `db.nacos` has no address, and a
+   * wildcard would then send the program to another host. `nacos.corp.example` is an ordinary name.
+   */
+  #isBelowServiceZone(key: Uint8Array, labelAt: Uint8Array, count: number): boolean {
+    if (count < 2) return false
+    const end = labelAt[count] ?? 0
+    for (let i = 0; i < end; i++) this.#wildcard[i] = key[i] ?? 0
+    this.#wildcard[end] = 0
+    for (let i = 1; i < count; i++) {
+      const block = this.#finder.find(this.#wildcardView, labelAt[i] ?? 0, end + 1)
+      if (block !== 0 && (this.#flags(block) & SERVICE_APEX) === SERVICE_APEX) return true
+    }
+    return false
   }
 
   /**

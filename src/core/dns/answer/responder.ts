@@ -2,7 +2,6 @@ import type { Rng } from '../../../kernel/rng.ts'
 import type { RrlPolicy } from '../rrl/rrl-policy.ts'
 import { RRL_ACTION } from '../rrl/rate-limiter.ts'
 import { COOKIE_STATUS } from '../cookie/cookies.ts'
-import type { AddressSet } from '../message/address-set.ts'
 import { latin1 } from '../name.ts'
 import { CLASS, EDE, OPCODE, RCODE, TYPE } from '../protocol.ts'
 import type { EmptyAnswers } from '../table/empty-answers.ts'
@@ -62,8 +61,10 @@ export interface ResponderSettings extends SelectionSettings {
   readonly updates?: UpdateGate
   /** DNS cookie and response rate limiting policy. If absent, all clients are trusted. */
   readonly rrl?: RrlPolicy
-  /** The clients that `rrl` would exempt, for a simulation, which must not be limited. */
-  readonly rateExempt?: AddressSet
+  /** Tells whom `rrl` would exempt, for a simulation, which must not be limited. */
+  readonly isRateExempt?: (client: DnsClient) => boolean
+  /** Receives each client whose answer from an existing name the rate limit has withheld. */
+  readonly onRateLimited?: ((client: DnsClient) => void) | undefined
   /**
    * True to end a chain at the CNAME of a service, so that `selection` and `lookup` still describe
    * that service afterwards.
@@ -137,7 +138,6 @@ export class Responder {
   /** Lookup state for the final name of the last response, after following CNAMEs. */
   readonly lookup: NameLookup
   #isTransfer = false
-  readonly #rateExempt: AddressSet | undefined
   readonly #rrlResponse = { rcode: 0, answers: 0, length: 0, isExactName: true, zone: 0 }
   readonly #table: DataView
   readonly #access: TransferAccess
@@ -171,7 +171,6 @@ export class Responder {
       now,
     )
     this.rrl = settings.rrl
-    this.#rateExempt = settings.rateExempt
     this.message = new MessageWriter(output)
     const { message, client, query } = this
     const subnet = new ClientSubnet(settings.ecsTrusted ?? [])
@@ -252,14 +251,15 @@ export class Responder {
     else if (!isAdmitted) this.#finish(RCODE.BADCOOKIE, false, EDE.NONE)
     else {
       const limit = this.rrl?.precheck(query, this.client) ?? RRL_ACTION.SEND
-      if (limit !== RRL_ACTION.SEND) return this.#dropOrSlip(limit, start)
+      if (limit !== RRL_ACTION.SEND) return this.#dropOrSlip(limit, start, true)
       this.#answer()
     }
     if (this.#isTransfer) return TRANSFER
     // The response is incomplete. It is rate limited when it is finally sent.
     if (this.#forwarded?.pending !== undefined) return message.at
     const limit = message.isMinimal ? this.#chargeRateLimit() : RRL_ACTION.SEND
-    if (limit !== RRL_ACTION.SEND) return this.#dropOrSlip(limit, start)
+    if (limit !== RRL_ACTION.SEND)
+      return this.#dropOrSlip(limit, start, this.rcode === RCODE.NOERROR)
     tsig.sign(message)
     return message.at
   }
@@ -313,7 +313,8 @@ export class Responder {
   }
 
   /** Drops a rate-limited response, or replaces it with an empty, truncated one. */
-  #dropOrSlip(limit: number, start: number): number {
+  #dropOrSlip(limit: number, start: number, nameExists: boolean): number {
+    if (nameExists) this.#settings.onRateLimited?.(this.client)
     if (limit === RRL_ACTION.DROP) return LIMITED
     const { query, message, tsig } = this
     this.isSlipped = true
@@ -386,7 +387,7 @@ export class Responder {
   #isRecursionUnavailable(): boolean {
     const { rcode, ede } = this.#resolver
     if (rcode !== RCODE.REFUSED || ede !== EDE.NOT_AUTHORITATIVE) return false
-    const isExempt = this.rrl?.isExempt(this.client) ?? this.#rateExempt?.has(this.client)
+    const isExempt = this.rrl?.isExempt(this.client) ?? this.#settings.isRateExempt?.(this.client)
     const isLocalClient = this.views.isNearby && isExempt === true
     return (this.query.flags & RD) !== 0 && isLocalClient
   }

@@ -40,6 +40,7 @@ const CAUSE_TEXTS = {
   recursion_refused: () => 'forwarding is not allowed for this client (dns.recursion_allow)',
   special_use: (domain: string) =>
     `names below ${domain} are forwarded only if dns.forward_zones lists their domain`,
+  site_domain: () => 'this name goes only to private upstream servers, and Cairn has none',
   built_in: () => 'Cairn answers this special-use name itself, and has no such record',
   private_reverse: () => 'dns.forward_private_reverse keeps this lookup from the upstream servers',
   single_label: () => 'dns.forward_single_labels keeps this name from the upstream servers',

@@ -3,6 +3,7 @@ import {
   findNonexistentDomain,
   isPrivateReverseName,
   isSingleLabel,
+  isSiteName,
 } from '../forward/special-use-names.ts'
 import { formatName, parseName } from '../name.ts'
 import type { Explanation } from './explainer.ts'
@@ -61,6 +62,7 @@ function findBuiltInRule(name: string): Reason {
   const wire = parseName(name.toLowerCase())
   const domain = findNonexistentDomain(wire)
   if (domain !== undefined) return because('special_use', formatName(domain))
+  if (isSiteName(wire)) return because('site_domain')
   if (isPrivateReverseName(wire)) return because('private_reverse')
   const isPrivate = isSingleLabel(wire) && formatName(wire) !== 'localhost.'
   return isPrivate ? because('single_label') : because('built_in')

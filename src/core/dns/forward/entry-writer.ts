@@ -48,7 +48,8 @@ export class EntryWriter {
   /**
    * Appends a cache entry's records as the answer for the uncompressed name at message offset
    * `owner`. If the last CNAME's target still needs resolving, returns the message offset of that
-   * uncompressed name, otherwise 0. Sets TC and writes nothing if the entry does not fit.
+   * uncompressed name, otherwise 0. If the entry does not fit, sets TC and writes nothing, except
+   * for the SRV records that fit: HAProxy uses those, and does not ask again over TCP.
    */
   write(
     message: MessageWriter,
@@ -70,8 +71,14 @@ export class EntryWriter {
       const shift = k >= 0 && k < rotateCount ? ((k + options.rotation) % rotateCount) - k : 0
       const record = next + shift * size
       next += size
+      const start = message.at
       if (isCopied) this.#copy(message, entry, record, options)
-      else if (!this.#compress(message, entry, record, options)) return truncate(message, from)
+      else if (!this.#compress(message, entry, record, options)) {
+        const isSrv = entry.view.getUint16(entry.fixedOf(record)) === TYPE.SRV
+        if (!isSrv) return truncate(message, from)
+        message.answers += i
+        return truncate(message, start)
+      }
     }
     message.answers += answers
     message.authorities += authorities

@@ -1,6 +1,8 @@
 import type { Rng } from '../../../kernel/rng.ts'
+import { RCODE } from '../protocol.ts'
 import { TIER_PATIENCE_MS } from './attempt-schedule.ts'
 import type { CacheEntry } from './cache-entry.ts'
+import { mayBeCut } from './cut-answers.ts'
 import type { PendingQuestion } from './forwarded-names.ts'
 import { REPLY_READER } from './reply-reader.ts'
 import {
@@ -10,7 +12,7 @@ import {
   RESPONSE_MATCH,
 } from './request.ts'
 import type { ResolutionSettings, SentQuery } from './resolution.ts'
-import { orderUpstreams } from './upstream.ts'
+import { isSecondOpinion, orderUpstreams } from './upstream.ts'
 
 /**
  * The query with which a `Resolution` would begin. Nearly every lookup ends with a plain response
@@ -55,6 +57,8 @@ export function acceptFirstResponse(
   if (matchResponse(request, bytes) !== RESPONSE_MATCH.EXACT) return undefined
   if (bytes.length > request.responseBytesMax || !reply.parse(bytes)) return undefined
   if (reply.isTruncated || reply.hasMisplacedOpt) return undefined
+  if (mayBeCut(reply, question, bytes.length, request.responseBytesMax)) return undefined
+  if (reply.rcode === RCODE.NXDOMAIN && route.upstreams.some(isSecondOpinion)) return undefined
   const entry = REPLY_READER.read(question, route, upstream, settings)
   if (entry === undefined) return undefined
   upstream.recordResponse(now - sentAt)

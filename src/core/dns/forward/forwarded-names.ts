@@ -8,12 +8,14 @@ import type { ForwardCache, CachedAnswer } from './cache.ts'
 import { isParentAnswer, type CacheEntry } from './cache-entry.ts'
 import { EntryWriter, type EntryWriteOptions } from './entry-writer.ts'
 import type { FailureCache } from './failure-cache.ts'
+import { UPSTREAM_UDP_BYTES } from './request.ts'
 import type { ResolutionOutcome } from './resolution.ts'
 import type { LoopProbe } from './loop-probe.ts'
 import { isQuestionOf, isSameQuestion, type ForwardQuestion } from './question.ts'
 import {
   answerSpecialUse,
   denyPrivateQuestion,
+  isSiteName,
   type SpecialUseSettings,
 } from './special-use-names.ts'
 import type { ForwardRoute, ForwardRoutes } from './routes.ts'
@@ -93,6 +95,8 @@ export class ForwardedNames {
   resolved: readonly ResolvedQuestion[] = []
   /** True if this query may cause no more upstream queries, so a cache miss results in SERVFAIL. */
   isLastAttempt = false
+  /** True if the query arrived over a connection. */
+  isOverTcp = false
 
   pending: PendingQuestion | undefined
   /** A popular entry that expires soon and should be prefetched in the background. */
@@ -145,7 +149,7 @@ export class ForwardedNames {
     this.isAuthentic = false
     if (!this.isAllowed) return this.#setError(RCODE.REFUSED, EDE.PROHIBITED)
     const { type, flags } = query
-    const question = questionOf(query, length)
+    const question = this.#questionOf(query, length)
     this.#question = question
     this.#cached = undefined
     const outcome = this.resolved.length > 0 ? this.#findResolved(question) : undefined
@@ -161,7 +165,7 @@ export class ForwardedNames {
    * §3.1.4.1). Returns `ERROR` if the zone itself must answer.
    */
   lookUpParent(query: DnsQuery): number {
-    const question = { ...questionOf(query, query.nameLength), isParentSide: true } as const
+    const question = { ...this.#questionOf(query, query.nameLength), isParentSide: true } as const
     const route = this.routes.routeFor(question)
     if (route === undefined) return FORWARD_LOOKUP.ERROR
     const outcome = this.#findResolved(question)
@@ -206,7 +210,14 @@ export class ForwardedNames {
     this.begin()
     if (isMetaType(type)) return false
     const isCheckingDisabled = (idAndFlags & CD) !== 0
-    const question = { name: copyName(key, nameLength), type, isDnssec, isCheckingDisabled }
+    const isRoomy = this.#isRoomy(query)
+    const question = {
+      name: copyName(key, nameLength),
+      type,
+      isDnssec,
+      isCheckingDisabled,
+      isRoomy,
+    }
     const hasStale = this.findCached(query) !== undefined
     return this.#handleMiss(question, (idAndFlags & RD) !== 0, hasStale) === FORWARD_LOOKUP.PENDING
   }
@@ -238,6 +249,17 @@ export class ForwardedNames {
   writeProofs(message: MessageWriter): void {
     if (this.#unproven === undefined || message.additionals > 0) return
     for (const [entry, options] of this.#unproven) this.#writer.writeProofs(message, entry, options)
+  }
+
+  #questionOf(query: DnsQuery, length: number): ForwardQuestion {
+    const { key, type, flags, wantsDnssec: isDnssec } = query
+    const isCheckingDisabled = (flags & CD) !== 0
+    const isRoomy = this.#isRoomy(query)
+    return { name: copyName(key, length), type, isDnssec, isCheckingDisabled, isRoomy }
+  }
+
+  #isRoomy({ hasOpt, udpSize }: DnsQuery | FastQuery): boolean {
+    return this.isOverTcp || (hasOpt && udpSize > UPSTREAM_UDP_BYTES)
   }
 
   #findResolved(question: ForwardQuestion): ResolutionOutcome | undefined {
@@ -292,7 +314,7 @@ export class ForwardedNames {
   /** Handles a question that no upstream server may get. Returns a `FORWARD_LOOKUP` value. */
   #handleUnrouted(question: ForwardQuestion): number {
     // If the name has a route, the question is private and all servers of that route are public.
-    const isPrivate = this.routes.routeOf(question.name) !== undefined
+    const isPrivate = this.routes.routeOf(question.name) !== undefined || isSiteName(question.name)
     const denial = isPrivate ? denyPrivateQuestion(question) : undefined
     if (denial !== undefined) return this.#setAnswer(denial, FRESH, EDE.NONE)
     return this.#setError(RCODE.REFUSED, EDE.NOT_AUTHORITATIVE)
@@ -318,11 +340,6 @@ export class ForwardedNames {
     this.ede = ede
     return FORWARD_LOOKUP.ERROR
   }
-}
-
-function questionOf({ key, type, flags, wantsDnssec }: DnsQuery, length: number): ForwardQuestion {
-  const isCheckingDisabled = (flags & CD) !== 0
-  return { name: copyName(key, length), type, isDnssec: wantsDnssec, isCheckingDisabled }
 }
 
 /** A loop is faster than `slice` for so few octets. */

@@ -29,6 +29,28 @@ const CLOUD_RESOLVERS: readonly string[] = [
   '161.26.0.11',
 ]
 
+/** The resolvers that everybody may use. They know no company's internal names. */
+const OPEN_RESOLVERS = new AddressSet(
+  Object.values({
+    google: ['8.8.8.8', '8.8.4.4', '2001:4860:4860::/48'],
+    cloudflare: ['1.1.1.0/24', '1.0.0.0/24', '2606:4700:4700::/48'],
+    quad9: ['9.9.9.0/24', '149.112.112.0/24', '2620:fe::/48'],
+    openDns: ['208.67.220.0/24', '208.67.222.0/24', '2620:119:35::/48', '2620:119:53::/48'],
+    adGuard: ['94.140.14.0/23', '2a10:50c0::/48'],
+    level3: ['4.2.2.0/29'],
+    yandex: ['77.88.8.0/24'],
+    alibaba: ['223.5.5.5', '223.6.6.6', '2400:3200::1', '2400:3200:baba::1'],
+    dnsPod: ['119.29.29.29', '119.28.28.28', '182.254.116.116', '2402:4e00::'],
+    dns114: ['114.114.114.0/24', '114.114.115.0/24'],
+    baidu: ['180.76.76.76', '2400:da00::6666'],
+  }).flat(),
+)
+
+/** Returns true if the address is that of a well-known public resolver. */
+export function isOpenResolver(address: string): boolean {
+  return OPEN_RESOLVERS.hasAddress(address)
+}
+
 /** `attached` lists the networks of this host's addresses in CIDR notation. */
 export function isPrivateServer(address: string, attached: readonly string[]): boolean {
   return new AddressSet([...INTERNAL_NETWORKS, ...CLOUD_RESOLVERS, ...attached]).hasAddress(address)

@@ -12,6 +12,11 @@ export interface ForwardQuestion {
   readonly isCheckingDisabled: boolean
   /** Set for the DS record of a local or forwarded zone, if the parent's servers are asked. */
   readonly isParentSide?: true
+  /**
+   * True if the client takes larger responses than Cairn's own queries over UDP do. Such a question
+   * shares the cache with the others, but not their running lookups.
+   */
+  readonly isRoomy?: boolean
 }
 
 const DO_BIT = 1
@@ -19,6 +24,8 @@ const CD_BIT = 2
 const PARENT_BIT = 4
 const TYPE_SHIFT = 3
 const FLAG_MASK = (1 << TYPE_SHIFT) - 1
+/** Only in a `questionKey`, where the type has a character of its own. */
+const ROOMY_BIT = FLAG_MASK + 1
 /** The CD flag in the header of a query. */
 const CD = 0x0010
 
@@ -39,10 +46,12 @@ export function tagOfQuery({ type, wantsDnssec, idAndFlags }: FastQuery): number
 
 /** Returns a Map key: the name, followed by one character for the type and one for the flags. */
 export function questionKey(question: ForwardQuestion): string {
-  return latin1(question.name) + String.fromCharCode(question.type, tagOf(question) & FLAG_MASK)
+  const flags = (tagOf(question) & FLAG_MASK) | (question.isRoomy === true ? ROOMY_BIT : 0)
+  return latin1(question.name) + String.fromCharCode(question.type, flags)
 }
 
 export function isSameQuestion(a: ForwardQuestion, b: ForwardQuestion): boolean {
+  if ((a.isRoomy === true) !== (b.isRoomy === true)) return false
   return tagOf(a) === tagOf(b) && hasName(a, b.name, b.name.length)
 }
 

@@ -8,7 +8,7 @@ import type { CaseRandomization, Upstream } from './upstream.ts'
  * Maximum UDP response size accepted from upstreams, small enough to avoid fragmentation (DNS flag
  * day 2020).
  */
-const UPSTREAM_UDP_BYTES = 1_232
+export const UPSTREAM_UDP_BYTES = 1_232
 /** Maximum size of a UDP response without EDNS (RFC 1035 §2.3.4). */
 const NO_EDNS_UDP_BYTES = 512
 

@@ -1,7 +1,8 @@
 import type { Rng } from '../../../kernel/rng.ts'
 import { EDE, RCODE } from '../protocol.ts'
-import { AttemptSchedule } from './attempt-schedule.ts'
+import { AttemptSchedule, TIER_PATIENCE_MS } from './attempt-schedule.ts'
 import { isParentAnswer, type CacheEntry } from './cache-entry.ts'
+import { mayBeCut } from './cut-answers.ts'
 import type { ForwardQuestion } from './question.ts'
 import { REPLY_READER, type TtlLimits } from './reply-reader.ts'
 import {
@@ -12,7 +13,12 @@ import {
   type UpstreamRequest,
 } from './request.ts'
 import type { ForwardRoute } from './routes.ts'
-import { orderUpstreams, type CaseRandomization, type Upstream } from './upstream.ts'
+import {
+  isSecondOpinion,
+  orderUpstreams,
+  type CaseRandomization,
+  type Upstream,
+} from './upstream.ts'
 import { encodeUpstreamError } from './upstream-error.ts'
 
 /**
@@ -107,15 +113,17 @@ export class Resolution {
   readonly #deps: ResolutionDeps
   readonly #schedule: AttemptSchedule
   readonly #exchanges: Exchange[] = []
-  readonly #deadline: number
+  #deadline: number
   /** Upstreams that have been queried over TCP. Each upstream gets at most one TCP attempt. */
   readonly #overTcp = new Set<Upstream>()
   /** Upstreams that rejected this question with EDNS and are now queried without it. */
   readonly #withoutEdns = new Set<Upstream>()
   /** A fallback's denial, which is used only if no preferred upstream answers. */
   #denial: { readonly entry: CacheEntry; readonly tier: number } | undefined
-  /** A complete UDP response above the advertised size, for a server that has no TCP. */
-  #oversized: { readonly exchange: Exchange; readonly bytes: Uint8Array } | undefined
+  /** A private server's NXDOMAIN, which stands unless the second opinion knows the name. */
+  #doubted: CacheEntry | undefined
+  /** A UDP response that TCP should replace. It is used if the server has no TCP. */
+  #udpResponse: { readonly exchange: Exchange; readonly bytes: Uint8Array } | undefined
   /** The looping upstream that is asked, once, because the domain has no working one. */
   readonly #lastResort: Upstream | undefined
   /** The upstream whose refusal may be worth another attempt. */
@@ -174,7 +182,7 @@ export class Resolution {
   fail(exchangeId: number, now: number): ResolutionAction {
     const exchange = this.#exchanges[exchangeId]
     if (exchange === undefined || !exchange.isOpen) return WAIT
-    const action = this.#useOversized(exchange, now)
+    const action = this.#useUdpResponse(exchange, now)
     if (action !== undefined) return action
     this.#ede = EDE.NETWORK_ERROR
     if (exchange.via === 'udp' && exchange.upstream.answersAnyName)
@@ -188,7 +196,7 @@ export class Resolution {
     if (this.isPaused && this.#refuser) return this.#askAgain(this.#refuser, now)
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last.isOpen && !last.isTimedOut) {
-      const action = this.#useOversized(last, now)
+      const action = this.#useUdpResponse(last, now)
       if (action !== undefined) return action
       last.isTimedOut = true
       last.upstream.timeouts++
@@ -304,16 +312,20 @@ export class Resolution {
     const isTruncated = ((bytes[2] ?? 0) & 2) !== 0
     // A truncated response may be unparsable. One above the advertised size may be fragmented, and
     // fragments are easier to forge.
-    if (
-      exchange.via === 'udp' &&
-      (isTruncated || bytes.length > exchange.request.responseBytesMax)
-    ) {
+    const { responseBytesMax } = exchange.request
+    const isParsed = reply.parse(bytes)
+    const isInDoubt = isParsed && mayBeCut(reply, this.question, bytes.length, responseBytesMax)
+    const needsTcp =
+      isTruncated ||
+      bytes.length > responseBytesMax ||
+      (isInDoubt && !this.#overTcp.has(exchange.upstream))
+    if (exchange.via === 'udp' && needsTcp) {
       exchange.upstream.recordResponse(now - exchange.sentAt)
       exchange.isOpen = false
-      if (!isTruncated) this.#oversized = { exchange, bytes: Uint8Array.from(bytes) }
+      if (!isTruncated) this.#udpResponse = { exchange, bytes: Uint8Array.from(bytes) }
       return this.#retryOverTcp(exchange, now)
     }
-    if (!reply.parse(bytes) || (reply.hasMisplacedOpt && exchange.request.hasEdns))
+    if (!isParsed || (reply.hasMisplacedOpt && exchange.request.hasEdns))
       return this.#onMalformed(exchange, now)
     // A response that is truncated even over TCP cannot be completed by this upstream.
     if (isTruncated) return this.#reject(exchange, now)
@@ -332,11 +344,11 @@ export class Resolution {
     return this.#onAnswer(exchange.upstream, entry, now)
   }
 
-  /** Uses a server's oversized UDP response, if the query over TCP that replaced it has failed. */
-  #useOversized({ upstream, via }: Exchange, now: number): ResolutionAction | undefined {
-    if (via !== 'tcp' || this.#oversized?.exchange.upstream !== upstream) return undefined
-    const { exchange, bytes } = this.#oversized
-    this.#oversized = undefined
+  /** Uses a server's UDP response, if the query over TCP that replaced it has failed. */
+  #useUdpResponse({ upstream, via }: Exchange, now: number): ResolutionAction | undefined {
+    if (via !== 'tcp' || this.#udpResponse?.exchange.upstream !== upstream) return undefined
+    const { exchange, bytes } = this.#udpResponse
+    this.#udpResponse = undefined
     const { reply } = REPLY_READER
     const isSound = reply.parse(bytes) && !reply.hasMisplacedOpt
     const entry = isSound ? this.#readEntry(exchange) : undefined
@@ -348,6 +360,22 @@ export class Resolution {
   #onAnswer(upstream: Upstream, entry: CacheEntry, now: number): ResolutionAction {
     upstream.recordSuccess()
     if (this.#deps.isProbe !== true) upstream.recordAnswered(this.question)
+    if (this.#doubted !== undefined) {
+      const isConfirmed = entry.rcode === RCODE.NXDOMAIN
+      return {
+        kind: 'done',
+        outcome: { kind: 'answer', entry: isConfirmed ? this.#doubted : entry },
+      }
+    }
+    const second = this.#deps.route.upstreams.find(isSecondOpinion)
+    if (
+      second !== undefined &&
+      upstream.isPrivate &&
+      !entry.isFallback &&
+      entry.rcode === RCODE.NXDOMAIN
+    ) {
+      return this.#askSecondOpinion(second, entry, now)
+    }
     if (entry.isFallback && entry.isDenial) {
       if (upstream.tier < (this.#denial?.tier ?? Infinity))
         this.#denial = { entry, tier: upstream.tier }
@@ -360,6 +388,19 @@ export class Resolution {
       if (earlier.upstream.tier === upstream.tier) earlier.upstream.demote()
     }
     return { kind: 'done', outcome: { kind: 'answer', entry } }
+  }
+
+  /** Gives a private server's NXDOMAIN a short time to be contradicted by `second` alone. */
+  #askSecondOpinion(second: Upstream, denial: CacheEntry, now: number): ResolutionAction {
+    this.#doubted = denial
+    this.#denial = undefined
+    this.#refuser = undefined
+    this.#deadline = Math.min(this.#deadline, now + TIER_PATIENCE_MS)
+    for (const other of this.#deps.route.upstreams.filter((each) => each !== second)) {
+      this.#schedule.exclude(other)
+      this.#closeAll(other)
+    }
+    return second.isDown ? this.#giveUp() : this.#next(now)
   }
 
   /**
@@ -403,7 +444,8 @@ export class Resolution {
   }
 
   #giveUp(): ResolutionAction {
-    const entry = this.#denial?.entry
+    // An unconfirmed denial is not cached, so that the name resolves once the other server is back.
+    const entry = this.#doubted?.copy({ ttl: 0 }) ?? this.#denial?.entry
     const outcome: ResolutionOutcome =
       entry === undefined ? { kind: 'failure', ede: this.#ede } : { kind: 'answer', entry }
     return { kind: 'done', outcome }

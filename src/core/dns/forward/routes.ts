@@ -24,7 +24,7 @@ export interface RouteSettings {
   /** A domain such as `corp.example.`, or `.` for the default route. */
   readonly suffix: string
   readonly servers: readonly (UpstreamAddress &
-    Pick<Upstream, 'tier' | 'isTrusted' | 'isPrivate'>)[]
+    Pick<Upstream, 'tier' | 'isTrusted' | 'isPrivate' | 'isSecondOpinion'>)[]
 }
 
 export interface RouteRule {

@@ -18,7 +18,7 @@ export interface SpecialUseSettings {
 }
 
 /** How names below a special-use suffix are answered. */
-type SpecialUseKind = 'localhost' | 'loopback' | 'none' | 'empty' | 'private'
+type SpecialUseKind = 'localhost' | 'loopback' | 'none' | 'empty' | 'private' | 'site'
 
 interface SpecialUseDomain {
   readonly kind: SpecialUseKind
@@ -26,19 +26,21 @@ interface SpecialUseDomain {
 }
 
 /**
- * Special-use domains and reverse zones whose names always get NXDOMAIN. See RFC 6761, 6762 (mDNS),
- * 7686, 9476 and 8375 for the domains, and RFC 6303 for the reverse zones.
+ * Special-use domains and reverse zones whose names always get NXDOMAIN. See RFC 6761, 7686 and
+ * 9476 for the domains, and RFC 6303 for the reverse zones.
  */
 const NONEXISTENT: readonly string[] = [
   'invalid.',
-  'test.',
-  'local.',
   'onion.',
   'alt.',
-  'home.arpa.',
   '0.in-addr.arpa.',
   '255.255.255.255.in-addr.arpa.',
 ]
+/**
+ * Special-use domains that no public server knows, but in which sites have names of their own, as
+ * with Active Directory. See RFC 6761, 6762 and 8375.
+ */
+const SITE_DOMAINS: readonly string[] = ['test.', 'local.', 'home.arpa.']
 /** The reverse lookup name of ::1. */
 const LOOPBACK6 = `1.${'0.'.repeat(31)}ip6.arpa.`
 /**
@@ -53,6 +55,7 @@ const PRIVATE = [
 ]
 const DOMAINS = new SuffixTable([
   ...NONEXISTENT.map((name) => toRow(name, 'none')),
+  ...SITE_DOMAINS.map((name) => toRow(name, 'site')),
   ...PRIVATE.map((name) => toRow(name, 'private')),
   toRow('localhost.', 'localhost'),
   toRow('127.in-addr.arpa.', 'loopback'),
@@ -93,6 +96,8 @@ export function answerSpecialUse(
   switch (match.kind) {
     case 'private':
       return settings.forwardsPrivateReverse === false ? denyPrivateQuestion(question) : undefined
+    case 'site':
+      return undefined
     case 'none':
       return negativeEntry(name, at, RCODE.NXDOMAIN)
     case 'localhost':
@@ -113,7 +118,8 @@ export function answerSpecialUse(
  */
 export function isSpecialUse(name: Uint8Array, settings: SpecialUseSettings): boolean {
   const kind = DOMAINS.find(name)?.kind
-  return kind === 'private' ? settings.forwardsPrivateReverse === false : kind !== undefined
+  if (kind === 'private') return settings.forwardsPrivateReverse === false
+  return kind !== undefined && kind !== 'site'
 }
 
 /** Returns true if the question would tell a public server about the site's hosts. */
@@ -122,13 +128,13 @@ export function isPrivateQuestion(
   type: number,
   { forwardsSingleLabels, forwardsPrivateReverse }: SpecialUseSettings,
 ): boolean {
-  if (isSingleLabel(name)) return forwardsSingleLabels !== true && !VALIDATION_TYPES.has(type)
-  if (forwardsPrivateReverse === true) return false
   const match = DOMAINS.find(name)
-  if (match?.kind !== 'private') return false
-  // A validating client accepts the unsigned answers of a zone such as `10.in-addr.arpa` only
-  // after the public parent zone has proved that there is no DS record.
-  return type !== TYPE.DS || match.suffix.length < name.length
+  if (match?.kind === 'site' || (match?.kind === 'private' && forwardsPrivateReverse !== true)) {
+    // A validating client accepts the unsigned answers of a zone such as `10.in-addr.arpa` only
+    // after the public parent zone has proved that there is no DS record.
+    return type !== TYPE.DS || match.suffix.length < name.length
+  }
+  return isSingleLabel(name) && forwardsSingleLabels !== true && !VALIDATION_TYPES.has(type)
 }
 
 /** Returns the answer to a private question that no upstream server may get. */
@@ -136,8 +142,13 @@ export function denyPrivateQuestion({ name, type }: ForwardQuestion): CacheEntry
   const zoneAt = name.length - (DOMAINS.find(name)?.suffix.length ?? 1)
   // The label may be a top-level domain, for which NXDOMAIN would deny every name below it. Only
   // address lookups get that code, which lets them go on to their next search domain.
-  const mayBeDomain = isSingleLabel(name) && !isAddressType(type)
+  const mayBeDomain = isSingleLabel(name) && !isAddressType(type) && !isSiteName(name)
   return negativeEntry(name, zoneAt, mayBeDomain ? RCODE.NOERROR : RCODE.NXDOMAIN)
+}
+
+/** Returns true for a name in a domain such as `local.`, which only private servers may get. */
+export function isSiteName(name: Uint8Array): boolean {
+  return DOMAINS.find(name)?.kind === 'site'
 }
 
 export function isPrivateReverseName(name: Uint8Array): boolean {
@@ -152,7 +163,7 @@ function isAddressType(type: number): boolean {
   return type === TYPE.A || type === TYPE.AAAA
 }
 
-/** Returns the special-use domain, such as `local.`, in which a name always gets NXDOMAIN. */
+/** Returns the special-use domain, such as `onion.`, in which a name always gets NXDOMAIN. */
 export function findNonexistentDomain(name: Uint8Array): Uint8Array | undefined {
   const match = DOMAINS.find(name)
   return match?.kind === 'none' ? match.suffix : undefined

@@ -102,6 +102,11 @@ export class Upstream {
   id = 0
   /** A server is a fallback for those with a lower tier. Within a tier, the fastest is used. */
   tier = 0
+  /**
+   * True if the server is asked after a private server's NXDOMAIN. It has a public address, but is
+   * probably the site's own, and so may know names that a router does not.
+   */
+  isSecondOpinion = false
   /** True if the address is one on which Cairn itself listens. */
   isOwn = false
   /**
@@ -298,6 +303,10 @@ export function orderUpstreams(upstreams: readonly Upstream[], rng: Rng): readon
     ordered.unshift(...ordered.splice(1 + (rng.u32() % (ordered.length - 1)), 1))
   }
   return ordered.toSorted((a, b) => a.tier - b.tier)
+}
+
+export function isSecondOpinion(upstream: Upstream): boolean {
+  return upstream.isSecondOpinion
 }
 
 function isLooping({ failure }: Upstream): boolean {

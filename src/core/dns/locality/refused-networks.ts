@@ -1,7 +1,8 @@
 /**
- * Tells the operator about clients that are refused a service because they are not nearby. A site
- * with routed IPv6 or public addresses would otherwise only see failing lookups. A DNS thread
- * reports the client's network, and the main thread remembers the latest few.
+ * Tells the operator about clients that are refused a service because they are not nearby, or whose
+ * queries the rate limit drops. A site with routed IPv6 or public addresses would otherwise only
+ * see failing lookups. A DNS thread reports the client's network, and the main thread remembers the
+ * latest few.
  */
 import { formatIPv6, ipv4ToBytes } from '../../../kernel/ip.ts'
 import type { AddressSet } from '../message/address-set.ts'
@@ -58,10 +59,10 @@ export class RefusedNetworks {
     if (oldest !== undefined && this.#latest.size > NETWORKS_MAX) this.#latest.delete(oldest)
   }
 
-  /** Omits a network whose last refused client has become nearby since. */
-  list(nearby: AddressSet, now: number): readonly string[] {
+  /** Omits a network whose last refused client has been admitted since. */
+  list(admitted: AddressSet, now: number): readonly string[] {
     return [...this.#latest]
-      .filter(([, { address, at }]) => now - at < MEMORY_MS && !nearby.hasAddress(address))
+      .filter(([, { address, at }]) => now - at < MEMORY_MS && !admitted.hasAddress(address))
       .map(([network]) => network)
       .toSorted()
   }

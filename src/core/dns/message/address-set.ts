@@ -16,7 +16,7 @@ export class AddressSet {
   readonly #v4: readonly Net4[]
   readonly #v6: readonly Net6[]
 
-  /** Ignores invalid networks. Validate them beforehand with `isCidr`. */
+  /** Ignores invalid networks. */
   constructor(cidrs: readonly string[]) {
     const parsed = cidrs.map(parseCidr).filter((net) => net !== undefined)
     this.#v4 = parsed.filter((net) => 'mask' in net)
@@ -39,10 +39,6 @@ export class AddressSet {
     const v4 = parseIPv4(address) ?? -1
     return this.has({ v4, isV6: v6 !== undefined, v6: v6 ?? new Uint8Array(16) })
   }
-}
-
-export function isCidr(text: string): boolean {
-  return parseCidr(text) !== undefined
 }
 
 /** Parses a network such as `10.0.0.0/8` or `fe80::/10`, or a single address. */

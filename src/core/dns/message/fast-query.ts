@@ -28,6 +28,8 @@ export class FastQuery {
   questionEnd = 0
   labelCount = 0
   hasOpt = false
+  /** The UDP payload size that the client offers. Valid only if `hasOpt` is true. */
+  udpSize = 0
   wantsDnssec = false
   /** Maximum size of the response, excluding its OPT record. */
   limit = 0
@@ -125,9 +127,10 @@ export class FastQuery {
     if (typeAndSize >>> 16 !== TYPE.OPT || (rest & 0xff_0000) !== 0) return false
     if (packet.getUint16(at + 9) !== 0) return false
     this.hasOpt = true
+    this.udpSize = typeAndSize & 0xffff
     this.wantsDnssec = (rest & 0x8000) !== 0
     // At least 512 (RFC 6891 §6.2.3), and at most the advertised size.
-    const size = Math.max(UDP_MAX_WITHOUT_EDNS, Math.min(typeAndSize & 0xffff, this.#udpSize))
+    const size = Math.max(UDP_MAX_WITHOUT_EDNS, Math.min(this.udpSize, this.#udpSize))
     this.limit = (this.#isTcp ? TCP_MAX : size) - OPT_BYTES
     return true
   }

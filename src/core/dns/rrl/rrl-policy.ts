@@ -48,7 +48,7 @@ export class RrlPolicy {
   /** True if the last query's source address is verified or exempt from rate limiting. */
   isTrusted = true
   readonly #limiter: ResponseRateLimiter
-  readonly #exempt: AddressSet
+  #exempt: AddressSet
   readonly #badCookie: BadCookieMode
   readonly #seed: readonly [number, number]
   #nameHash = 0
@@ -60,6 +60,11 @@ export class RrlPolicy {
     this.#exempt = new AddressSet(settings.exempt)
     this.#badCookie = settings.badCookie
     this.#seed = settings.rate.seed
+  }
+
+  /** Replaces the exempt networks, which follow the host's addresses. */
+  setExempt(networks: readonly string[]): void {
+    this.#exempt = new AddressSet(networks)
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The problems of a server that shows its names to other clients than the operator means. */
 import type { ServerProblemFacts, DashboardEntry, ProblemTable } from './problem-kind.ts'
 
-export type ViewProblemCode = 'namespace_unmatched' | 'network_refused'
+export type ViewProblemCode = 'namespace_unmatched' | 'network_refused' | 'network_limited'
 
 export const VIEW_PROBLEMS: ProblemTable<
   Record<ViewProblemCode, ServerProblemFacts>,
@@ -42,6 +42,24 @@ export const VIEW_PROBLEMS: ProblemTable<
       advice:
         'If they are yours, add their networks to dns.recursion_allow, or to a view. Then run',
       command: 'systemctl reload cairn',
+    }),
+  },
+  network_limited: {
+    label: 'A network exceeds the DNS rate limit',
+    severity: 'warning',
+    meaning:
+      'Within the last 10 minutes, the [rate limit](dns.md#limits-for-untrusted-clients) has ' +
+      'withheld answers for an existing name. Up to ten networks are listed.',
+    effect: 'Some lookups of those clients are slow, or fail.',
+    alert: {
+      name: 'CairnNetworkLimited',
+      for: '15m',
+      summary: '{instance} keeps dropping queries of a network that exceeds the rate limit.',
+    },
+    describe: ({ on, detail }) => ({
+      message: `The rate limit on ${on} has dropped queries from ${detail} for existing names.`,
+      advice: 'If these clients are yours, add their networks to dns.rrl_exempt. Then run',
+      command: 'systemctl restart cairn',
     }),
   },
 }

@@ -25,7 +25,7 @@ import type { OutgoingQuery } from '../../../../src/core/dns/forward/resolution.
 import { TableReadGuard } from '../../../../src/core/dns/table/memory.ts'
 import { SeededRng } from '../../../../src/kernel/rng.ts'
 import { SimulatedSockets } from './simulated-sockets.ts'
-import { DnsFixture, query } from '../../../core/dns/answer/fixture.ts'
+import { DnsFixture, query, type TestQueryOptions } from '../../../core/dns/answer/fixture.ts'
 import { readMessage } from '../../../core/dns/answer/message-reader.ts'
 import { answerTo, nameIn, type AnswerParts } from '../../../core/dns/forward/upstream-message.ts'
 
@@ -149,11 +149,16 @@ export class SimulatedSite {
   }
 
   /** Sends a query. A `#` in the name becomes a new number. */
-  ask(name = 'h#.example.com', client = '127.0.0.1', type: QueryType = 'A'): Promise<Lookup> {
+  ask(
+    name = 'h#.example.com',
+    client = '127.0.0.1',
+    type: QueryType = 'A',
+    how: TestQueryOptions = {},
+  ): Promise<Lookup> {
     const started = Date.now()
     return new Promise((resolve) => {
       this.#handler.answer({
-        message: query(name.replace('#', String(this.#serial++)), type),
+        message: query(name.replace('#', String(this.#serial++)), type, how),
         started: 0,
         begin: (target) => {
           setClient(target, client)

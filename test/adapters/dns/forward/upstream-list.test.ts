@@ -7,6 +7,7 @@ const server = (address: string) => ({
   tier: 0,
   isTrusted: false,
   isPrivate: true,
+  isSecondOpinion: false,
 })
 
 test('an own address in any notation is skipped, or is a loop if the route has no other', () => {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { DnsClient } from '../../../../src/core/dns/message/client.ts'
-import { AddressSet, isCidr } from '../../../../src/core/dns/message/address-set.ts'
+import { readNetwork } from '../../../../src/app/settings/network.ts'
+import { AddressSet } from '../../../../src/core/dns/message/address-set.ts'
 import {
   formatUpstream,
   parseResolvConf,
@@ -46,7 +47,7 @@ test('an empty set matches nothing, and a client without an address never matche
 
 test.each(['10.0.0.0/33', '10.0.0/8', '::/129', 'a', '', '10.0.0.0/', '10.0.0.0/-1', '/8'])(
   '%j is not a network',
-  (text) => expect(isCidr(text)).toBe(false),
+  (text) => expect(readNetwork(text)).toBeUndefined(),
 )
 
 test.each([

@@ -49,6 +49,14 @@ export const TRIALS: readonly Trial[] = [
     command: ({ next, tree }) => ['cluster/late-addresses.ts', next.deb, tree(...MEMBER)],
   },
   {
+    name: 'boot-order',
+    command: ({ next, tree }) => [
+      'cluster/boot-order.ts',
+      next.deb,
+      tree(...MEMBER, 'nginx-light'),
+    ],
+  },
+  {
     name: 'ipv6-addresses',
     command: ({ next, old, tree }) => [
       'cluster/ipv6-addresses.ts',

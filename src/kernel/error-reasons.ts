@@ -59,6 +59,7 @@ export type ErrorReason =
   | 'not_applied'
   | 'not_checked'
   | 'not_ready'
+  | 'own_host_only'
   | 'password_limit'
   | 'patroni_leads'
   | 'pattern_outside'

@@ -79,6 +79,8 @@ export interface GrpcDeps extends Pick<Engine, UseCase> {
   readonly requireTls?: boolean
   /** Reads the client's address on connections from TCP proxies, if any are configured. */
   readonly proxyProtocol?: ProxyProtocolReader | undefined
+  /** Returns true while connections that a proxy forwards for another host must be refused. */
+  readonly servesOnlyOwnHost?: () => boolean
   /**
    * Records metrics for one response. `type` is a known request type or `unknown`, `code` is the
    * Nacos `errorCode`, and `seconds` is the handling time.

@@ -18,7 +18,7 @@ import type { GrpcConnection } from './connection.ts'
 import type { GrpcDeps, GrpcLimits } from './dependencies.ts'
 import { BidiStreamHandler } from './bidi-stream.ts'
 import { drainGradually } from './gradual-drain.ts'
-import { isLocalConnection } from '../tls/required-tls.ts'
+import { isLocalConnection, isOwnHost } from '../tls/required-tls.ts'
 
 /**
  * Size of the TCP accept queue. It is large because all clients connect at once after a restart.
@@ -31,7 +31,13 @@ export class GrpcServer {
   readonly #limits: GrpcLimits
   readonly #deps: Pick<
     GrpcDeps,
-    'requireTls' | 'plainClients' | 'naming' | 'connections' | 'clock' | 'queues'
+    | 'requireTls'
+    | 'servesOnlyOwnHost'
+    | 'plainClients'
+    | 'naming'
+    | 'connections'
+    | 'clock'
+    | 'queues'
   >
   readonly #clients: GrpcClients
   readonly #calls: UnaryCallHandler
@@ -136,7 +142,9 @@ export class GrpcServer {
     // A client retries a connection indefinitely, but may repeat its registrations only once.
     const { isLoading } = this.#deps.naming
     if (isLoading) this.#clients.count('loading')
-    if (!isLoading && this.#clients.admits(socket.remoteAddress ?? ''))
+    const { remoteAddress = '' } = socket
+    const isRefused = this.#deps.servesOnlyOwnHost?.() === true && !isOwnHost(remoteAddress)
+    if (!isLoading && !isRefused && this.#clients.admits(remoteAddress))
       this.#http2.accept(socket, () => this.#admitPlain(socket))
     else socket.destroy()
   }

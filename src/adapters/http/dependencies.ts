@@ -262,6 +262,8 @@ export interface HttpDeps
   readonly offersTls?: boolean
   /** The proxies that are trusted to report the client's address. */
   readonly proxies: ReverseProxies
+  /** Returns true while requests that a proxy forwards for another host must be refused. */
+  readonly servesOnlyOwnHost?: () => boolean
   /** The path at which the Nacos API is served in addition to `/nacos`. */
   readonly contextPath: string
   /** Liveness check. Returns false if the process should be restarted. */

@@ -7,6 +7,7 @@ import { HEARTBEAT_ROUTES } from './admission/http-admission.ts'
 import type { HttpDeps } from './dependencies.ts'
 import { routeOf } from './messages/exchange.ts'
 import { checkOrigin } from './messages/origin-check.ts'
+import { checkProxied } from './messages/proxy-check.ts'
 import { sendReply, type HttpReply } from './messages/send.ts'
 import { checkTls } from './messages/tls-check.ts'
 
@@ -45,13 +46,14 @@ export function addRequestHooks(server: FastifyInstance, deps: HttpDeps): void {
   })
 }
 
-/** Returns an error response if required TLS is missing, or the Host or origin is not allowed. */
+/** Returns an error response if TLS is missing, or the client, Host or origin is not allowed. */
 function findRefusal(
   deps: HttpDeps,
   { raw }: FastifyRequest,
   route: string,
 ): HttpReply | undefined {
-  const refusal = checkTls(deps, raw, route) ?? checkOrigin(raw, deps.hosts)
+  const refusal =
+    checkTls(deps, raw, route) ?? checkProxied(deps, raw, route) ?? checkOrigin(raw, deps.hosts)
   if (refusal?.status === 421)
     deps.onHostRefused?.(raw.headers.host ?? '', raw.socket.remoteAddress ?? '')
   return refusal

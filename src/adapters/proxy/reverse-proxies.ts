@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { formatIpBytes, parseIpBytes } from '../../kernel/ip.ts'
+import { isLoopback, isOwnHost } from '../tls/required-tls.ts'
 import { ProxyNetworks } from './proxy-networks.ts'
 
 /** The headers that may identify the client, in order of precedence. */
@@ -18,12 +19,16 @@ export interface ProxySettings {
 /** Identifies the client of a request, using the headers that trusted reverse proxies add. */
 export class ReverseProxies {
   readonly #networks: ProxyNetworks
+  /** The headers by which a listed proxy may name its client. */
   readonly #headers: readonly string[]
+  /** These, and the headers by which other proxies usually do. */
+  readonly #allHeaders: readonly string[]
 
   /** If `clientHeader` is empty, the first of `CLIENT_HEADERS` that a request has is used. */
   constructor(networks: readonly string[], clientHeader: string) {
     this.#networks = new ProxyNetworks(networks)
     this.#headers = clientHeader === '' ? CLIENT_HEADERS : [clientHeader.toLowerCase()]
+    this.#allHeaders = [...new Set([...this.#headers, ...CLIENT_HEADERS])]
   }
 
   /**
@@ -52,6 +57,21 @@ export class ReverseProxies {
     return this.#networks.has(address) ? undefined : address
   }
 
+  /**
+   * Returns true if anything says that a request comes from the network: the address in a PROXY
+   * header, or an entry of a forwarding header other than loopback, even if the proxy is not
+   * listed. A client can add entries, but cannot remove the one that its proxy appends.
+   */
+  isForOtherHost({ socket, headers }: RequestOrigin): boolean {
+    if (!isOwnHost(unmapIPv4(socket.remoteAddress ?? ''))) return true
+    for (const name of this.#allHeaders) {
+      if (headers[name] === undefined) continue
+      const hops = listHops(headers, name)
+      if (hops.some((hop) => !isLoopback(parseHop(hop)))) return true
+    }
+    return false
+  }
+
   /** Returns true if the client uses TLS, either to this server or to the first proxy. */
   isSecure({ socket, headers }: RequestOrigin): boolean {
     if (this.#networks.has(socket.remoteAddress ?? '')) {
@@ -64,10 +84,13 @@ export class ReverseProxies {
 
   #hops(headers: IncomingHttpHeaders): readonly string[] {
     const name = this.#headers.find((candidate) => headers[candidate] !== undefined)
-    if (name === undefined) return []
-    const hops = splitList(headers[name])
-    return name === 'forwarded' ? hops.map((element) => parameterOf(element, 'for')) : hops
+    return name === undefined ? [] : listHops(headers, name)
   }
+}
+
+function listHops(headers: IncomingHttpHeaders, name: string): readonly string[] {
+  const hops = splitList(headers[name])
+  return name === 'forwarded' ? hops.map((element) => parameterOf(element, 'for')) : hops
 }
 
 function unmapIPv4(address: string): string {

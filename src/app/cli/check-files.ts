@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { errorMessage } from '../../kernel/errors.ts'
 import { readCaFile } from '../server/bridge-credentials.ts'
+import { findRefusedProxy } from '../server/proxy-access.ts'
 import { readSecretFile } from '../settings/secret-file.ts'
 import type { EffectiveSetting } from '../settings/read.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -83,6 +84,8 @@ export function checkFiles(settings: Settings, rows: readonly EffectiveSetting[]
       errors.push(line(errorMessage(error)))
     }
   }
+  const proxy = findRefusedProxy(settings)
+  if (proxy !== undefined) errors.push(`${originOf(proxy.key)} ${proxy.key}: ${proxy.message}`)
   return { errors, warnings }
 }
 

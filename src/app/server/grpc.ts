@@ -18,6 +18,7 @@ import type { ConditionReader } from '../../engine/status/condition.ts'
 import type { RequestErrors } from '../../engine/status/request-errors.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { ServerQueues } from './request-queues.ts'
+import { needsLoginForOthers } from './proxy-access.ts'
 import { createProxyProtocolReader } from './proxy-protocol.ts'
 import { createSlowReaderLogger } from './slow-readers.ts'
 import { openTlsFiles } from './listener-tls.ts'
@@ -62,6 +63,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
     this.#engine = engine
     this.#clock = clock
     this.#log = log
+    const needsLogin = needsLoginForOthers(settings)
     this.#server = new GrpcServer({
       ...engine,
       clock,
@@ -69,6 +71,7 @@ export class GrpcSubsystem implements GrpcClientAdmin {
       engine: grpc.engine,
       requireTls: settings.access.requireTls,
       proxyProtocol: createProxyProtocolReader('grpc', settings, { clock, telemetry: log }),
+      servesOnlyOwnHost: () => needsLogin && engine.accounts.isOpen,
       limits: {
         ...GRPC_TIMEOUTS,
         ...grpc,

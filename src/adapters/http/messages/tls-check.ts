@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http'
 import { REASON_HEADER, type ErrorReason } from '../../../kernel/error-reasons.ts'
 
 /** The liveness and readiness routes. Load balancers probe them without credentials. */
-const PROBE_ROUTE = new RegExp(
+export const PROBE_ROUTE: RegExp = new RegExp(
   '^/(?:livez|readyz|nacos/actuator/health|(?:nacos/)?' +
     '(?:actuator/health|v[123]/console/health|v3/admin/core/(?:state|ops))/(?:live|readi)ness)$',
 )

@@ -8,9 +8,13 @@ const HOSTS = {
 }
 const SERVERS = ['10.0.0.1', '10.0.0.2', '10.0.0.9'].map((address) => ({ address, port: 53 }))
 
-function list(dns: object, servers: typeof SERVERS) {
+function list(dns: object, servers: typeof SERVERS, floatingAddress = '') {
   const all = { port: 53, secondaries: [], ecsTrusted: [], ...dns }
-  const settings = { dns: all, server: { listen: ['0.0.0.0'] } } as unknown as Settings
+  const settings = {
+    dns: all,
+    server: { listen: ['0.0.0.0'] },
+    cluster: { floatingAddress },
+  } as unknown as Settings
   return listOtherNameServers(settings, servers, HOSTS)
 }
 
@@ -20,6 +24,10 @@ test('this server and the other members are no other name servers', () => {
 
 test('a name server on another port of their hosts is one', () => {
   expect(list({ port: 5300 }, SERVERS)).toEqual(['10.0.0.1', '10.0.0.2', '10.0.0.9'])
+})
+
+test("so is the floating address, from which its holder's programs ask", () => {
+  expect(list({}, [], '10.0.0.53')).toEqual(['10.0.0.53'])
 })
 
 test('so are secondaries and trusted resolvers', () => {

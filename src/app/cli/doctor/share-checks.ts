@@ -6,9 +6,10 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { isIPv6 } from 'node:net'
-import { networkInterfaces } from 'node:os'
+import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { hasPrefix, parseIpBytes } from '../../../kernel/ip.ts'
+import { isLoopbackOnly } from '../../server/listen-addresses.ts'
 import { queryDns, sampleAnswers, type DnsAddress, type DnsQuery } from './dns-query.ts'
 import { ok, warn, type Finding } from './finding.ts'
 
@@ -20,6 +21,7 @@ const DISCARD_PORT = 9
 const NAME_THE_CLIENT =
   'Make it pass on its clients\' addresses. In CoreDNS, add "rewrite edns0 subnet set 32 128" to ' +
   'the block of the zone. In a dnsmasq that forwards only to Cairn, add "add-subnet=32,128".'
+const MAKE_IT_KNOWN = "Make it known to Cairn, for example in the resolv.conf of Cairn's host."
 const ONE_ADDRESS = 'set dns.answers = 1 in Cairn'
 
 export interface ShareSetup {
@@ -52,6 +54,8 @@ export async function checkShares(setup: ShareSetup): Promise<readonly Finding[]
 interface Decision {
   /** The address that Cairn takes for the client's. */
   readonly client: string
+  /** True if a resolver has named that address. */
+  readonly isNamed: boolean
   /** True if the answers have a spare, and false if they have up to eight addresses. */
   readonly hasSpare: boolean
 }
@@ -62,19 +66,30 @@ async function readDecision(resolver: DnsAddress, query: DnsQuery): Promise<Deci
   const summary = records.find(({ data }) => data.startsWith('svc='))?.data ?? ''
   const count = new RegExp(` ${query.type}=\\d+/\\d+ (same_network|weights_differ|up_to_8)`)
   const cause = count.exec(summary)?.[1]
-  const client = / client=(\S+)/.exec(summary)?.[1]
+  const named = / named=(\S+)/.exec(summary)?.[1]
+  const client = named ?? / client=(\S+)/.exec(summary)?.[1]
   if (cause === undefined || client === undefined) return undefined
-  return { client: canonicalHost(client), hasSpare: cause !== 'up_to_8' }
+  return {
+    client: canonicalHost(client),
+    isNamed: named !== undefined,
+    hasSpare: cause !== 'up_to_8',
+  }
 }
 
-function adviceFor({ isCairn }: ShareSetup, { client, hasSpare }: Decision): string {
-  if (isCairn) {
-    return `This host connects from another address. Query Cairn from that one, or ${ONE_ADDRESS}.`
+function adviceFor({ isCairn }: ShareSetup, { client, isNamed, hasSpare }: Decision): string {
+  const isOwn = listInterfaces().some(({ address }) => address === client)
+  if (isCairn || (isOwn && !isLoopbackOnly([client]))) {
+    return `This host connects from another address, or its subnet is wider than /16: ${ONE_ADDRESS}.`
   }
+  if (isNamed) return `${client} forwards to a resolver that names its clients. ${MAKE_IT_KNOWN}`
   const otherwise = hasSpare
-    ? `In another dnsmasq, add "strip-subnet", and add ${client} to dns.ecs_trusted in Cairn.`
+    ? `In another dnsmasq (2.87 or later), add "strip-subnet", and add ${client} to dns.ecs_trusted.`
     : `With another resolver, ${ONE_ADDRESS}.`
   return `${NAME_THE_CLIENT} ${otherwise} See docs/dns/resolvers.md.`
+}
+
+function listInterfaces(): readonly NetworkInterfaceInfo[] {
+  return Object.values(networkInterfaces()).flatMap((infos) => infos ?? [])
 }
 
 /** Two addresses of one answer, of which this host always tries `preferred` first. */
@@ -114,8 +129,9 @@ async function rankOf(address: string): Promise<number | undefined> {
   let bits = octets.length * 8
   while (!hasPrefix(octets, own, bits)) bits--
   if (octets.length === 16) return bits
-  const infos = Object.values(networkInterfaces()).flat()
-  const subnetBits = infos.find((info) => info?.address === source)?.cidr?.split('/')[1]
+  const subnetBits = listInterfaces()
+    .find((info) => info.address === source)
+    ?.cidr?.split('/')[1]
   return bits >= Number(subnetBits ?? 32) ? bits : 0
 }
 

@@ -16,10 +16,11 @@ interface CairnHosts {
  * upstream servers and those of the host's resolv.conf.
  *
  * resolv.conf often lists Cairn itself. Such an entry is left out, because a query from its address
- * comes from an ordinary program on that host.
+ * comes from an ordinary program on that host. The floating address is always included: a program
+ * on its holder asks from that address, but connects to instances from another.
  */
 export function listOtherNameServers(
-  { dns, server }: Settings,
+  { dns, server, cluster }: Settings,
   servers: readonly UpstreamAddress[],
   { interfaces, members }: CairnHosts,
 ): readonly string[] {
@@ -28,5 +29,6 @@ export function listOtherNameServers(
     return port !== dns.port || !cairn.hasAddress(address)
   })
   const addresses = [...others, ...dns.secondaries].map(({ address }) => address)
-  return [...new Set([...addresses, ...dns.ecsTrusted.map(({ text }) => text)])]
+  const floating = cluster.floatingAddress === '' ? [] : [cluster.floatingAddress]
+  return [...new Set([...addresses, ...floating, ...dns.ecsTrusted.map(({ text }) => text)])]
 }

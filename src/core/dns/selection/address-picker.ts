@@ -89,7 +89,7 @@ export class AddressPicker {
     // A sample counts as the complete RRset.
     this.isTruncated = capacity < (this.#wantsAll ? size : 1)
     const drawn = this.#sampler.pick(this.#table, weightSums, size, count)
-    return capacity > 1 && this.#mayHaveSpare() && this.#addSpare() ? 2 : drawn
+    return capacity > 1 && this.#prepareSpare() && this.#addSpare() ? 2 : drawn
   }
 
   /** Returns the table offset of an address that `pick` has drawn. */
@@ -100,7 +100,7 @@ export class AddressPicker {
   /** Like `pick`, but describes all answers instead of drawing one. Returns the largest size. */
   describe(): number {
     const count = this.#decideCount()
-    if (!this.#mayHaveSpare()) return count
+    if (!this.#prepareSpare()) return count
     const { addresses } = this
     let hasSpare = false
     let lacksSpare = false
@@ -137,7 +137,7 @@ export class AddressPicker {
    * Returns true if the answer should get a spare, and leaves the client's address in the asker.
    * Sets `spare` to the outcome that holds unless a spare is found.
    */
-  #mayHaveSpare(): boolean {
+  #prepareSpare(): boolean {
     if (this.cause !== CAUSE.WEIGHTS && this.cause !== CAUSE.NETWORK) return false
     const client = this.#asker.findClient(this.#isCacheable())
     if (client === undefined) this.spare = SPARE.RESOLVER

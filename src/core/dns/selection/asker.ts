@@ -69,8 +69,9 @@ export class Asker {
     if (subnet.state === ECS_STATE.ABSENT) return this.#isResolver() ? undefined : sender
     if (isCacheable || !subnet.namesHost) return undefined
     // A program on the resolver's own host has the resolver's address.
-    const client = subnet.host.isLoopback ? sender : subnet.host
-    return client.isLoopback ? undefined : client
+    if (subnet.host.isLoopback) return sender.isLoopback ? undefined : sender
+    // In a chain of resolvers, the last one names the one before it.
+    return this.#isNameServer(subnet.host) ? undefined : subnet.host
   }
 
   /**
@@ -81,7 +82,8 @@ export class Asker {
     const { address } = this
     if (octets === 4) {
       address[0] = v4
-      return v4 >= 0
+      // 0.0.0.0 stands for a client that its proxy has not named.
+      return v4 > 0
     }
     if (!isV6) return false
     for (let at = 0; at < 16; at += 4) {
@@ -117,7 +119,7 @@ export class Asker {
     if (addresses.octets === 16) {
       return !this.readAddress(host, 16) || !addresses.hasOneRank(this.address)
     }
-    if (!host.isLoopback) return host.v4 < 0 || addresses.hasAnyIn(host.v4 >>> 16)
+    if (!host.isLoopback) return host.v4 <= 0 || addresses.hasAnyIn(host.v4 >>> 16)
     for (const net of this.#known.localNets) if (addresses.hasAnyIn(net)) return true
     return false
   }
@@ -125,12 +127,16 @@ export class Asker {
   /** Unbound and BIND always set DO. An asker on loopback may be a resolver for other hosts. */
   #isResolver(): boolean {
     const { flags, wantsDnssec } = this.#query
-    if (wantsDnssec || (flags & RD) === 0 || this.#sender.isLoopback) return true
+    const sender = this.#sender
+    return wantsDnssec || (flags & RD) === 0 || sender.isLoopback || this.#isNameServer(sender)
+  }
+
+  #isNameServer(host: DnsClient): boolean {
     const { nameServers } = this.#known
     if (nameServers !== this.#nameServerList) {
       this.#nameServerList = nameServers
       this.#nameServers = new AddressSet(nameServers)
     }
-    return this.#nameServers.has(this.#sender)
+    return this.#nameServers.has(host)
   }
 }

@@ -42,6 +42,7 @@ const ROWS_PER_MS = 10
 const ROWS_BURST = 1_000
 
 const CLIENT = encodeLiteral('client=')
+const NAMED = encodeLiteral('named=')
 /** Text for each `LOCALITY_SCOPE` value. Empty if locality does not apply. */
 const SCOPES: readonly Uint8Array[] = ['', ' local', ' beyond', ' none'].map(encodeLiteral)
 const CLUSTER_KEY = encodeLiteral('cluster=')
@@ -118,7 +119,8 @@ export class WhyAnswer {
     const { table, message } = this.#deps
     const bytes = table.getInt32(block + SERVICE.TXT_BYTES, true)
     const notes = table.getUint16(notesAt)
-    return bytes + notes + RECORD_OVERHEAD + SUMMARY_BYTES_MAX <= message.freeBytes
+    const named = this.#deps.subnet.namesHost ? 1 + NAMED.length + V6_TEXT_MAX : 0
+    return bytes + notes + named + RECORD_OVERHEAD + SUMMARY_BYTES_MAX <= message.freeBytes
   }
 
   #writeSummary(block: number, owner: number, notes: number): void {
@@ -127,9 +129,7 @@ export class WhyAnswer {
     const text = this.#text
     const start = this.#begin(owner)
     this.#copyStrings(block, notes)
-    text.open(CLIENT)
     this.#putClient()
-    text.close()
     let cnames = 0
     for (const type of selectors.tokenLength > 0 ? SRV_TYPES : ADDRESS_TYPES) {
       chooser.choose(block, type)
@@ -156,21 +156,28 @@ export class WhyAnswer {
     message.copy(table, notes + 2, table.getUint16(notes))
   }
 
+  /** Writes `client=`, and `named=` if an untrusted subnet names the host for the spare. */
   #putClient(): void {
     const { client, subnet } = this.#deps
-    if (subnet.state === ECS_STATE.USED) {
-      if (subnet.isV6) this.#text.v6(subnet.words)
-      else this.#text.v4(subnet.words[0] ?? 0)
-    } else if (client.v4 >= 0) {
-      this.#text.v4(client.v4)
-    } else if (client.isV6) {
-      for (let i = 0; i < 16; i += 4) {
-        const high = ((client.v6[i] ?? 0) << 8) | (client.v6[i + 1] ?? 0)
-        this.#words[i >> 2] =
-          high * 65_536 + ((client.v6[i + 2] ?? 0) << 8) + (client.v6[i + 3] ?? 0)
-      }
-      this.#text.v6(this.#words)
+    const text = this.#text.open(CLIENT)
+    if (subnet.state !== ECS_STATE.USED) this.#putAddress(client)
+    else if (subnet.isV6) text.v6(subnet.words)
+    else text.v4(subnet.words[0] ?? 0)
+    text.close()
+    if (subnet.state === ECS_STATE.USED || !subnet.namesHost || subnet.host.isLoopback) return
+    text.open(NAMED)
+    this.#putAddress(subnet.host)
+    text.close()
+  }
+
+  #putAddress({ v4, isV6, v6 }: DnsClient): void {
+    if (v4 >= 0) this.#text.v4(v4)
+    if (!isV6) return
+    for (let i = 0; i < 16; i += 4) {
+      const high = ((v6[i] ?? 0) << 8) | (v6[i + 1] ?? 0)
+      this.#words[i >> 2] = high * 65_536 + ((v6[i + 2] ?? 0) << 8) + (v6[i + 3] ?? 0)
     }
+    this.#text.v6(this.#words)
   }
 
   /**

@@ -91,6 +91,8 @@ describe('who gets a spare', () => {
     ['a client named from afar', 'A', FAR_FORWARDER, subnet(CLIENT), 'yes'],
     ['a named IPv6 client', 'AAAA', NAME_SERVER, subnet('fd00::21'), 'yes'],
     ['a client named in the other family', 'A', CLIENT, subnet('fd00::21'), 'unknown_address'],
+    ['a named name server', 'A', '127.0.0.1', subnet(NAME_SERVER), 'resolver'],
+    ['a client that its proxy has not named', 'A', '0.0.0.0', {}, 'unknown_address'],
     ['a shorter subnet', 'A', CLIENT, subnet(CLIENT, 24), 'resolver'],
     ["a program on a resolver's host", 'A', NAME_SERVER, subnet('127.0.0.1'), 'yes'],
     ["a program on Cairn's host", 'A', '127.0.0.1', subnet('::1'), 'resolver'],
@@ -100,6 +102,13 @@ describe('who gets a spare', () => {
     expect(listAnswers(dns, { type, how })).toBe(outcome === 'yes' ? PAIRS : SINGLES)
     const size = outcome === 'yes' ? 2 : 1
     expect(readWhy(dns, type, how)).toBe(`${type}=${size}/3 same_network spare=${outcome}`)
+  })
+
+  test('_why shows the host that an untrusted resolver has named', () => {
+    const dns = createFixture(ADJACENT)
+    sendFrom(dns, NAME_SERVER)
+    const summary = dns.lookup('_why.web.nacos', 'TXT', subnet(CLIENT))
+    expect(summary).toContain(`client=${NAME_SERVER}|named=${CLIENT}|`)
   })
 
   test('with a TTL, a client still gets one, but a resolver that names its client does not', () => {

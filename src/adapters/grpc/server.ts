@@ -18,7 +18,8 @@ import type { GrpcConnection } from './connection.ts'
 import type { GrpcDeps, GrpcLimits } from './dependencies.ts'
 import { BidiStreamHandler } from './bidi-stream.ts'
 import { drainGradually } from './gradual-drain.ts'
-import { isLocalConnection, isOwnHost } from '../tls/required-tls.ts'
+import { isLoopback } from '../../kernel/address.ts'
+import { isLocalConnection } from '../tls/required-tls.ts'
 
 /**
  * Size of the TCP accept queue. It is large because all clients connect at once after a restart.
@@ -143,7 +144,7 @@ export class GrpcServer {
     const { isLoading } = this.#deps.naming
     if (isLoading) this.#clients.count('loading')
     const { remoteAddress = '' } = socket
-    const isRefused = this.#deps.servesOnlyOwnHost?.() === true && !isOwnHost(remoteAddress)
+    const isRefused = this.#deps.servesOnlyOwnHost?.() === true && !isLoopback(remoteAddress)
     if (!isLoading && !isRefused && this.#clients.admits(remoteAddress))
       this.#http2.accept(socket, () => this.#admitPlain(socket))
     else socket.destroy()

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { isLoopback } from '../../kernel/address.ts'
 import { formatIpBytes, parseIpBytes } from '../../kernel/ip.ts'
-import { isLoopback, isOwnHost } from '../tls/required-tls.ts'
 import { ProxyNetworks } from './proxy-networks.ts'
 
 /** The headers that may identify the client, in order of precedence. */
@@ -58,16 +58,16 @@ export class ReverseProxies {
   }
 
   /**
-   * Returns true if anything says that a request comes from the network: the address in a PROXY
-   * header, or an entry of a forwarding header other than loopback, even if the proxy is not
-   * listed. A client can add entries, but cannot remove the one that its proxy appends.
+   * Returns true if anything says that a request comes from the network: an address other than
+   * loopback in a PROXY header or a forwarding header, even if the proxy is not listed. A client
+   * can add entries, but cannot remove the one that its proxy appends.
    */
   isForOtherHost({ socket, headers }: RequestOrigin): boolean {
-    if (!isOwnHost(unmapIPv4(socket.remoteAddress ?? ''))) return true
+    if (!isLoopback(unmapIPv4(socket.remoteAddress ?? ''))) return true
     for (const name of this.#allHeaders) {
       if (headers[name] === undefined) continue
       const hops = listHops(headers, name)
-      if (hops.some((hop) => !isLoopback(parseHop(hop)))) return true
+      if (hops.some((hop) => !isLoopback(parseHop(hop) ?? ''))) return true
     }
     return false
   }

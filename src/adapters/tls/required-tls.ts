@@ -22,11 +22,6 @@ export function isLocalConnection({
   return remoteAddress === localAddress || isOwnAddress(remoteAddress)
 }
 
-/** Returns true if a client with this address runs on this host. */
-export function isOwnHost(address: string): boolean {
-  return isLoopback(address) || isOwnAddress(address)
-}
-
 /** Linux connects to a secondary address from the primary address of its interface. */
 function isOwnAddress(address: string): boolean {
   try {
@@ -39,6 +34,6 @@ function isOwnAddress(address: string): boolean {
   }
 }
 
-export function isLoopback(address: string = ''): boolean {
+function isLoopback(address = ''): boolean {
   return address === '::1' || address.startsWith('127.')
 }

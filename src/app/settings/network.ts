@@ -30,7 +30,7 @@ export function readNetwork(written: string): Network | undefined {
   return bits <= bitsMax ? { octets: bytes, bits, text } : undefined
 }
 
-/** Returns the setting type for a network in CIDR notation, or a keyword that stands for several. */
+/** Returns the setting type for a network, or for a keyword that stands for several. */
 export function networkOrKeyword(keyword: string): SettingType<string> {
   const parse = (text: string): string | undefined =>
     readNetwork(text)?.text ?? parseChoice(text, [keyword])

@@ -13,7 +13,8 @@ type UnwordedReason =
 export const BY_REASON: Readonly<Record<string, string>> = {
   stale_write: '内容已被其他人修改或删除，未做任何更改。',
   own_host_only:
-    '此服务器未启用认证，只为本机提供服务。请在该主机上运行 cairn auth enable；如果登录由代理负责，请设置 access.allow_unauthenticated = true。',
+    '此服务器未启用认证，只为本机提供服务。请在该主机上运行 cairn auth enable；' +
+    '如果登录由代理负责，请设置 access.allow_unauthenticated = true。',
   tls_required: '此服务器要求使用 TLS，请改用 https://。',
   stale_promotion: '配置已被其他人修改，未全量发布。',
   gray_overtaken: '灰度开始后正式版本已被修改，未全量发布。',

@@ -1,16 +1,22 @@
 import type { IncomingMessage } from 'node:http'
 import { REASON_HEADER, type ErrorReason } from '../../../kernel/error-reasons.ts'
-import type { HttpDeps } from '../dependencies.ts'
+import type { ReverseProxies } from '../../proxy/reverse-proxies.ts'
 import { textReply, type HttpReply } from './send.ts'
 import { PROBE_ROUTE } from './tls-check.ts'
 
 const OTHER_HOST: HttpReply = {
   ...textReply(
     'this server has no authentication, so it serves only its own host. On that host, run ' +
-      '`cairn auth enable`, or set access.allow_unauthenticated = true if the proxy does the login\n',
+      '`cairn auth enable`, or set access.allow_unauthenticated = true ' +
+      'if the proxy does the login\n',
     403,
   ),
   headers: { [REASON_HEADER]: 'own_host_only' satisfies ErrorReason },
+}
+
+interface ProxyCheckDeps {
+  readonly proxies: ReverseProxies
+  readonly servesOnlyOwnHost?: () => boolean
 }
 
 /**
@@ -18,7 +24,7 @@ const OTHER_HOST: HttpReply = {
  * serves only its own. Health probes pass.
  */
 export function checkProxied(
-  { proxies, servesOnlyOwnHost }: Pick<HttpDeps, 'proxies' | 'servesOnlyOwnHost'>,
+  { proxies, servesOnlyOwnHost }: ProxyCheckDeps,
   request: IncomingMessage,
   route: string,
 ): HttpReply | undefined {

@@ -79,7 +79,7 @@ async function readDecision(resolver: DnsAddress, query: DnsQuery): Promise<Deci
 function adviceFor({ isCairn }: ShareSetup, { client, isNamed, hasSpare }: Decision): string {
   const isOwn = listInterfaces().some(({ address }) => address === client)
   if (isCairn || (isOwn && !isLoopbackOnly([client]))) {
-    return `This host connects from another address, or its subnet is wider than /16: ${ONE_ADDRESS}.`
+    return `This host connects from another address, or has a very wide subnet: ${ONE_ADDRESS}.`
   }
   if (isNamed) return `${client} forwards to a resolver that names its clients. ${MAKE_IT_KNOWN}`
   const otherwise = hasSpare

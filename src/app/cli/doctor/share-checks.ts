@@ -83,7 +83,7 @@ function adviceFor({ isCairn }: ShareSetup, { client, isNamed, hasSpare }: Decis
   }
   if (isNamed) return `${client} forwards to a resolver that names its clients. ${MAKE_IT_KNOWN}`
   const otherwise = hasSpare
-    ? `In another dnsmasq (2.87 or later), add "strip-subnet", and add ${client} to dns.ecs_trusted.`
+    ? `In another dnsmasq (2.87+), add "strip-subnet", and add ${client} to dns.ecs_trusted.`
     : `With another resolver, ${ONE_ADDRESS}.`
   return `${NAME_THE_CLIENT} ${otherwise} See docs/dns/resolvers.md.`
 }

@@ -114,6 +114,7 @@ test.each([
   ['if it is cached and half full', AUTHORITATIVE, 5, 30, 1232, 'udp tcp'],
   ['not if it is cached and small', AUTHORITATIVE, 5, 12, 8192, 'udp'],
   ['not if it comes from a resolver', RECURSIVE, 0, 45, 8192, 'udp'],
-])('a response without TC is fetched again %s', async (_, flags, ttl, count, edns, expected) => {
+])('a response without TC is fetched again %s', async (...row) => {
+  const [, flags, ttl, count, edns, expected] = row
   expect(await listTransports(flags, ttl, count, edns)).toBe(expected)
 })

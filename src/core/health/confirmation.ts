@@ -67,7 +67,7 @@ export function confirmationDelay(
 function restartDelay(
   result: ProbeResult,
   { refusals }: HangUp,
-  { check, instance, isShortOfCpu }: ConfirmationFacts,
+  { check, instance }: ConfirmationFacts,
 ): number | undefined {
   if (contradictsHealth(result, instance)) {
     // In a cluster, the instance stays healthy while the peers are asked. Further quick checks
@@ -77,7 +77,7 @@ function restartDelay(
   }
   // A program that is starting may also reset connections, or respond that it is not ready.
   const isStarting = result.outcome === 'failed' && !isTimeoutFailure(result.error)
-  return isStarting && instance.down === 'checks' && !isShortOfCpu ? RESTART_POLL_MS : undefined
+  return isStarting && instance.down === 'checks' ? RESTART_POLL_MS : undefined
 }
 
 /** Returns true if more results like this one would change the instance's health. */

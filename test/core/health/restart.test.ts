@@ -41,7 +41,7 @@ test.each<[title: string, ProbeResult, Partial<ConfirmationFacts>, delayMs: numb
   ['a closed port is polled', REFUSED, OUT, 250],
   ['so is a program that is not ready', NOT_READY, OUT, 250],
   ['but not one that is too busy to respond', NO_ANSWER, OUT, undefined],
-  ['and none while CPU time is short', REFUSED, { ...OUT, isShortOfCpu: true }, undefined],
+  ['a lack of CPU time does not end the polling', REFUSED, { ...OUT, isShortOfCpu: true }, 250],
   ['a return is confirmed at once', PASSED, OUT, 25],
   ['even after earlier falls', PASSED, { ...OUT, falls: [1, 2, 3] }, 25],
   ['a healthy instance keeps its schedule', PASSED, {}, undefined],

@@ -48,10 +48,10 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   expect(server.log.filter(({ event }) => event === 'dns_upstream_down')).toMatchObject([
     { upstream: UNROUTABLE, failure: 'unreachable' },
   ])
-  upstream.behaviour = respondWith({ answers: ['alias.example. 300 CNAME nas.Local.'] })
+  upstream.behaviour = respondWith({ answers: ['alias.example. 300 CNAME nas.Onion.'] })
   expect(await get('dns/explain?name=alias.example')).toMatchObject({
     rcode: 'NXDOMAIN',
-    hint: "the alias's target nas.Local. has no answer: names below local. are forwarded only if dns.forward_zones lists their domain",
+    hint: "the alias's target nas.Onion. has no answer: names below onion. are forwarded only if dns.forward_zones lists their domain",
   })
   const types: unknown[] = []
   upstream.behaviour = (query, reply) => {

@@ -86,7 +86,7 @@ async function startCustomized(): Promise<void> {
     `--dns.forward-trusted=${upstream.address}`,
     '--dns.forward-single-labels=false',
     '--dns.forward-private-reverse=false',
-    `--dns.forward-zones=set.home.arpa=${upstream.address}`,
+    `--dns.forward-zones=set.alt=${upstream.address}`,
   )
 }
 
@@ -166,9 +166,16 @@ describe.skipIf(!HAS_DIG)('reserved names are never forwarded', () => {
     expect(upstream.names).toHaveLength(2)
   })
 
+  test('a private upstream server gets the domains that sites use for themselves', async () => {
+    await startCustomized()
+    const names = ['dc.corp.local.', 'nas.home.arpa.', 'app.test.']
+    for (const name of names) await dig(name)
+    expect(upstream.names).toEqual(names)
+  })
+
   test('a forwarding rule overrides the reserved names', async () => {
     await startCustomized()
-    expect(dataOf((await dig('printer.set.home.arpa')).answers)).toEqual(['A 192.0.2.7'])
+    expect(dataOf((await dig('printer.set.alt')).answers)).toEqual(['A 192.0.2.7'])
   })
 })
 
@@ -183,11 +190,8 @@ const RESERVED: readonly (readonly [string, string, readonly string[]])[] = [
   ['-x 0.0.0.0', 'NXDOMAIN', []],
   ['-x 255.255.255.255', 'NXDOMAIN', []],
   ['x.invalid', 'NXDOMAIN', []],
-  ['x.test', 'NXDOMAIN', []],
-  ['printer.local', 'NXDOMAIN', []],
   ['x.onion', 'NXDOMAIN', []],
   ['x.alt', 'NXDOMAIN', []],
-  ['x.home.arpa', 'NXDOMAIN', []],
   ['_dns.resolver.arpa SVCB', 'NOERROR', []],
   ['printer', 'NXDOMAIN', []],
 ]

@@ -68,11 +68,11 @@ describe.skipIf(!HAS_UNBOUND)('with Unbound as the upstream server', () => {
     })
   }
 
-  test('why explains that a name below local. is not forwarded', async () => {
-    await new NacosApi(server.url).register('db', 'db.corp.local', port)
-    for (const name of ['db.corp.local.', 'db.nacos.']) {
+  test('why explains that a name below onion. is not forwarded', async () => {
+    await new NacosApi(server.url).register('db', 'db.corp.onion', port)
+    for (const name of ['db.corp.onion.', 'db.nacos.']) {
       const { stdout } = await runCairn(['why', name, '--type=A', `--server=${server.url}`])
-      expect(stdout).toContain('names below local. are forwarded only if dns.forward_zones')
+      expect(stdout).toContain('names below onion. are forwarded only if dns.forward_zones')
     }
   })
 })

@@ -5,10 +5,11 @@
  * a hung one does. Removing it gives its traffic to the others, which then time out too. Meanwhile
  * the first one sits idle, so the service can stay short of capacity long after the peak.
  *
- * Only what happens next tells the two apart: a busy instance answers again. So an instance's first
- * timeouts remove it as usual. If it then answers, it is *busy* for a while. Further timeouts do
- * not count against a busy instance while at least half of the others are busy or timing out too,
- * because its traffic then has nowhere better to go. These instances still leave at the usual time:
+ * Only what happens next tells the two apart: a busy instance passes again. So an instance's first
+ * timeouts count as usual. If it passes after a timeout, it is *busy* for a while. Further timeouts
+ * do not count against a busy instance while at least half of those that would get its traffic are
+ * busy, timing out or unhealthy, because that traffic has nowhere better to go. These instances
+ * still leave at the usual time:
  *
  * - One that hangs without having been busy, however many others hang with it.
  * - One that keeps pausing while most others answer in time.
@@ -19,7 +20,7 @@
 import { needsOpinions, type Finding } from './opinions.ts'
 
 /**
- * How long an answer after a timeout makes an instance busy. After a peak, a service with 15% of
+ * How long a success after a timeout makes an instance busy. After a peak, a service with 15% of
  * spare capacity needs half a minute to work off queues of five seconds. With 30 s or 45 s, the
  * simulator finds services of two or three instances that are removed again before they are done.
  */
@@ -27,9 +28,9 @@ export const BUSY_MS = 60_000
 
 /** What an instance's checks have shown of its load. */
 export interface LoadSigns {
-  /** True if the latest check connected, and got no response in time. */
+  /** True if a check connected and got no response in time, and none has passed since. */
   readonly isOverdue: boolean
-  /** When the instance last responded right after such a check. */
+  /** When the instance last passed after such a check. */
   readonly caughtUpAt: number
 }
 
@@ -40,13 +41,20 @@ export function loadSignsAfter(before: LoadSigns, result: Finding, now: number):
   if (isOverdue(result)) return { ...before, isOverdue: true }
   // A program that has crashed or lost its host begins anew, with an empty queue.
   if (needsOpinions(result)) return NO_LOAD_SIGNS
-  return before.isOverdue ? { isOverdue: false, caughtUpAt: now } : before
+  // A program that alternates between timeouts and errors serves nobody.
+  const hasCaughtUp = before.isOverdue && result.outcome === 'passed'
+  return hasCaughtUp ? { isOverdue: false, caughtUpAt: now } : before
+}
+
+interface OtherInstance {
+  readonly isHealthy: boolean
+  readonly loadSigns: LoadSigns
 }
 
 export interface OverloadFacts {
   readonly own: LoadSigns
-  /** Lists the signs of the service's other instances. */
-  readonly listOthers: () => Iterable<LoadSigns>
+  /** Lists the instances that share their traffic with this one. */
+  readonly listOthers: () => Iterable<OtherInstance>
   readonly now: number
 }
 
@@ -55,7 +63,9 @@ export function isExcusedByLoad(result: Finding, { own, listOthers, now }: Overl
   const isBusy = ({ caughtUpAt }: LoadSigns): boolean => now - caughtUpAt < BUSY_MS
   if (!isOverdue(result) || !isBusy(own)) return false
   const others = [...listOthers()]
-  const strained = others.filter((it) => it.isOverdue || isBusy(it))
+  const strained = others.filter(
+    ({ isHealthy, loadSigns }) => !isHealthy || loadSigns.isOverdue || isBusy(loadSigns),
+  )
   return strained.length > 0 && strained.length >= others.length / 2
 }
 

@@ -21,7 +21,7 @@ import {
   type Opinion,
 } from '../../core/health/opinions.ts'
 import { hangUpAfter, restartOf } from '../../core/health/restart.ts'
-import { isExcusedByLoad, loadSignsAfter, type LoadSigns } from '../../core/health/overload.ts'
+import { isExcusedByLoad, loadSignsAfter } from '../../core/health/overload.ts'
 import { admitResult, isUnwitnessed, routeResult } from '../../core/health/result-path.ts'
 import type { InstancePut } from '../../core/registry/changes.ts'
 import { readFailure } from '../../core/registry/check-failures.ts'
@@ -255,7 +255,7 @@ export class CheckResults {
 
   #isExcusedByLoad(target: ProbeTarget, result: Finding): boolean {
     const { targets, clock } = this.#deps
-    const listOthers = (): Iterable<LoadSigns> => targets.besides(target).map((it) => it.loadSigns)
+    const listOthers = (): readonly ProbeTarget[] => targets.besides(target)
     return isExcusedByLoad(result, { own: target.loadSigns, listOthers, now: clock.now() })
   }
 

@@ -17,6 +17,7 @@ import {
   type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
+import { listTrafficSharers } from '../../core/routing/traffic-sharers.ts'
 import type { Registry } from '../registry/registry.ts'
 
 /** An instance under active health checking, with its check state. */
@@ -122,12 +123,11 @@ export class CheckTargets {
     return this.#targets.get(idOf(ref, key))
   }
 
-  /** Yields the targets of the other instances of a target's service. */
-  *besides({ ref, key }: InstanceRef): Generator<ProbeTarget, undefined> {
-    for (const instance of findService(this.#registry.snapshot, ref)?.instances.list ?? []) {
-      const other = instance.key === key ? undefined : this.find(ref, instance.key)
-      if (other !== undefined) yield other
-    }
+  /** Returns the targets of the instances that share their traffic with a target's instance. */
+  besides({ ref, key }: InstanceRef): readonly ProbeTarget[] {
+    const service = findService(this.#registry.snapshot, ref)
+    if (service === undefined) return []
+    return listTrafficSharers(service, key).flatMap((other) => this.find(ref, other.key) ?? [])
   }
 
   /** The wall-clock expiry of the last certificate of each target that this member checks. */

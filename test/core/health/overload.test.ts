@@ -23,7 +23,7 @@ const CAUGHT_UP: LoadSigns = { isOverdue: false, caughtUpAt: NOW }
 test.each<[title: string, before: LoadSigns, Finding, after: LoadSigns]>([
   ['a timeout makes an instance overdue', CALM, NO_ANSWER, OVERDUE],
   ['a success after it makes the instance busy', OVERDUE, PASSED, CAUGHT_UP],
-  ['so does an error response', OVERDUE, REJECTED, CAUGHT_UP],
+  ['an error response does not', OVERDUE, REJECTED, OVERDUE],
   ['further successes do not prolong that', BUSY, PASSED, BUSY],
   ['nor do timeouts', BUSY, NO_ANSWER, { ...BUSY, isOverdue: true }],
   ['a crash ends it', BUSY, REFUSED, CALM],
@@ -49,5 +49,11 @@ test.each<[title: string, Finding, own: LoadSigns, others: LoadSigns[], isExcuse
   ['an error response is never excused', REJECTED, BUSY, [BUSY], false],
   ['nor is a lost host', LOST, BUSY, [BUSY], false],
 ])('%s', (_, result, own, others, isExcused) => {
-  expect(isExcusedByLoad(result, { own, listOthers: () => others, now: NOW })).toBe(isExcused)
+  const listOthers = () => others.map((loadSigns) => ({ isHealthy: true, loadSigns }))
+  expect(isExcusedByLoad(result, { own, listOthers, now: NOW })).toBe(isExcused)
+})
+
+test('crashed instances have no room for the traffic of a busy one', () => {
+  const others = [{ isHealthy: false, loadSigns: CALM }]
+  expect(isExcusedByLoad(NO_ANSWER, { own: BUSY, listOthers: () => others, now: NOW })).toBe(true)
 })

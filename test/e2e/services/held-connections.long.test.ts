@@ -44,6 +44,16 @@ function call({ port }: Site): Promise<number | undefined> {
   })
 }
 
+/** Calls the server until a condition holds, and fails if any of those requests fails. */
+async function callUntil(site: Site, expectation: () => void): Promise<void> {
+  const outcomes = new Set<unknown>()
+  await eventually(async () => {
+    outcomes.add(await call(site).catch(String))
+    expectation()
+  })
+  expect([...outcomes]).toEqual([200])
+}
+
 async function countHeld({ cairn }: Site): Promise<number> {
   const metrics = await (await sendRequest(`${cairn.url}/metrics`)).text()
   return Number(/^cairn_check_held_connections (\d+)/m.exec(metrics)?.[1])
@@ -64,8 +74,7 @@ test.skipIf(!HAS_PYTHON).each([
 ])(`%s keeps all its workers, and stops ${NO_PYTHON}`, async (_, workers) => {
   const site = await startSite(workers, 0)
   // After two failed proofs, checks no longer ask for keep-alive.
-  await eventually(async () => {
-    expect(await call(site)).toBe(200)
+  await callUntil(site, () => {
     expect(site.web.log).toMatch(/(?:check with keep-alive\n){2,}check with close\n/)
   })
   expect(await countHeld(site)).toBe(0)
@@ -77,8 +86,7 @@ test(`a short idle timeout causes checks, but no failure ${NO_PYTHON}`, NEEDS_PR
   const site = await startSite(8, 2)
   await eventually(async () => expect(await countHeld(site)).toBe(1))
   const checksBefore = countChecks(site)
-  await eventually(async () => {
-    expect(await call(site)).toBe(200)
+  await callUntil(site, () => {
     expect(countChecks(site)).toBeGreaterThanOrEqual(checksBefore + 3)
   })
   const metrics = await (await sendRequest(`${site.cairn.url}/metrics`)).text()

@@ -36,6 +36,7 @@ function drawScenario(seed: number): Scenario {
     // With slower requests, chance alone would sometimes build a queue of 3 s at an instance.
     requestMs: 50,
     queueMaxMs: random.pick([2_000, 5_000, 5_000]),
+    idleInstances: random.pick([0, 0, 30]),
   }
 }
 

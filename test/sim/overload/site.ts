@@ -1,5 +1,6 @@
 import { checkTimeoutMs } from '../../../src/core/health/check.ts'
 import { parseCheck } from '../../../src/core/registry/checkers/check-json.ts'
+import { STANDBY_KEY } from '../../../src/core/registry/instance.ts'
 import { findService, type RegistryService } from '../../../src/core/registry/state.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import type { Prober } from '../../../src/engine/ports.ts'
@@ -19,6 +20,7 @@ import { QueueingServer, type ServerTraits } from './queueing-server.ts'
 const WEB = ref('web')
 /** The check that the guide to health checks recommends. */
 const CHECK = { type: 'http', path: '/healthz' }
+const STANDBY = new Map([[STANDBY_KEY, 'true']])
 const CALLERS = 20
 /** A request fails if its response takes longer. */
 const CALLER_TIMEOUT_MS = 3_000
@@ -28,6 +30,8 @@ const STEP_MS = 10
 export interface SiteOptions extends ServerTraits {
   readonly seed: number
   readonly instances: number
+  /** The number of further instances that pass their checks and get no traffic. */
+  readonly idleInstances: number
   readonly callers: CallerKind
 }
 
@@ -54,7 +58,7 @@ export class Site implements Disposable {
   }
 
   async start(): Promise<void> {
-    const { seed, instances, callers } = this.#options
+    const { seed, instances, idleInstances, callers } = this.#options
     const clock = this.#clock
     const zones = new SimZones(new Digest(), clock, this.#dns.table)
     const ports = { zones, prober: this.#createProber(), rng: new SeededRng(seed) }
@@ -65,6 +69,11 @@ export class Site implements Disposable {
     for (let i = 1; i <= instances; i++) {
       const added = instance(i, { kind: 'persistent' })
       this.servers.set(added.ip, new QueueingServer(clock, this.#options))
+      await member.naming.register(toWrite(WEB), added)
+    }
+    for (let i = 1; i <= idleInstances; i++) {
+      const reason = i % 2 === 0 ? { enabled: false } : { metadata: STANDBY }
+      const added = instance(instances + i, { kind: 'persistent', ...reason })
       await member.naming.register(toWrite(WEB), added)
     }
     const world = { clock, random: this.#random, dns: this.#dns, service: () => this.#service }

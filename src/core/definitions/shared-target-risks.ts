@@ -5,7 +5,9 @@
  */
 import { formatAddress } from '../../kernel/address.ts'
 import { findTrafficShift, type NameLabel } from './traffic-shift.ts'
-import { findSharedTargets } from '../health/shared-targets.ts'
+import { findSharedTargets, type SharedTarget } from '../health/shared-targets.ts'
+import { hasSameRouting, isSameMetadata, type Instance } from '../registry/instance.ts'
+import { canonicalHostOf } from '../registry/instances.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { listLabels } from '../risks/service-view.ts'
@@ -21,7 +23,7 @@ export function findGainersWithSharedTargets(
   before: RegistryService,
   after: RegistryService,
 ): readonly SharedTargetRisk[] {
-  const shared = findSharedTargets(after, before)
+  const shared = withoutBystanders(findSharedTargets(after, before), before, after)
   if (shared.length === 0) return []
   const added = after.instances.list.filter(({ key }) => before.instances.get(key) === undefined)
   const versions = {
@@ -36,5 +38,30 @@ export function findGainersWithSharedTargets(
     if (first === undefined) return []
     const { ip, port } = first.instance
     return { label, instance: formatAddress(ip, port), checkTarget: first.target }
+  })
+}
+
+/**
+ * Omits the instances that gain only because another host gives up traffic. They already serve, so
+ * refusing would merely keep an operator from removing that host.
+ */
+function withoutBystanders(
+  shared: readonly SharedTarget[],
+  before: RegistryService,
+  after: RegistryService,
+): readonly SharedTarget[] {
+  if (shared.length === 0) return shared
+  if (!isSameMetadata(before.settings.metadata, after.settings.metadata)) return shared
+  const changed = [...listChanged(before, after), ...listChanged(after, before)]
+  const hosts = new Set(changed.map(canonicalHostOf))
+  return shared.filter(({ instance }) => hosts.has(canonicalHostOf(instance)))
+}
+
+/** Returns the instances of one version that the other version lacks or routes differently. */
+function listChanged(version: RegistryService, other: RegistryService): readonly Instance[] {
+  return version.instances.list.filter((instance) => {
+    const twin = other.instances.get(instance.key)
+    if (twin === undefined) return true
+    return !hasSameRouting(instance, twin) || !isSameMetadata(instance.metadata, twin.metadata)
   })
 }

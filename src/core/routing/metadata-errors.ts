@@ -1,3 +1,4 @@
+import { invalid } from '../../kernel/errors.ts'
 import { CHECK_PORT_KEY, CHECK_PORT_VALUES, parseCheckPort } from '../registry/check-port.ts'
 import { type Metadata, STANDBY_KEY } from '../registry/instance.ts'
 import { BOOLEAN, STORED_POLICY_KEYS, type PolicyKey } from '../registry/policy-keys.ts'
@@ -56,4 +57,10 @@ export function findRejectedMetadata(
     if (message === UNKNOWN_KEY) return false
     return !existing.has(key) || before.get(key) !== after.get(key)
   })
+}
+
+/** Throws `invalid_argument` if a change of metadata sets an invalid routing value. */
+export function rejectInvalid(from: Metadata, to: Metadata, of: 'service' | 'instance'): void {
+  const error = findRejectedMetadata(from, to, of)
+  if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
 }

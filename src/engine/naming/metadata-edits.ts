@@ -1,11 +1,10 @@
 import { declaredSplitOf, overruleSplit } from '../../core/definitions/overruled-split.ts'
 import { SPLIT_KEY } from '../../core/registry/routing.ts'
 import { decideSplit, type CanaryDecision } from '../../core/routing/canary.ts'
-import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
+import { rejectInvalid } from '../../core/routing/metadata-errors.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Metadata } from '../../core/registry/instance.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
-import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store/store-client.ts'
@@ -21,12 +20,6 @@ export interface MetadataChange {
   /** The metadata that the caller expects to replace. */
   readonly from: Metadata
   readonly to: Metadata
-}
-
-/** Throws `invalid_argument` if a change of metadata sets an invalid routing value. */
-export function rejectInvalid(from: Metadata, to: Metadata, of: 'service' | 'instance'): void {
-  const error = findRejectedMetadata(from, to, of)
-  if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
 }
 
 interface CanaryOutcome {

@@ -1,7 +1,7 @@
 import { isLeftUnhealthy } from '../../core/health/check.ts'
 import type { InstanceJson, InstanceStateCode, RouteJson, StateReason } from '../../api/services.ts'
 import type { DenialReason } from '../../core/auth/denial-reason.ts'
-import { findRejectedMetadata } from '../../core/routing/metadata-errors.ts'
+import { rejectInvalid } from '../../core/routing/metadata-errors.ts'
 import { lacksRoles, partOf } from '../../core/routing/route-plan.ts'
 import { computeTrafficShares, type TrafficShares } from '../../core/dns/compile/traffic-shares.ts'
 import { reasonForStatus } from '../../core/dns/why-record/instance-reason.ts'
@@ -13,7 +13,6 @@ import type { Instance } from '../../core/registry/instance.ts'
 import { type InstanceRole } from '../../core/registry/roles.ts'
 import { DEFAULT_ROUTING } from '../../core/registry/routing.ts'
 import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
-import { invalid } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
 import type { Action, ReadService, WriteService } from '../auth/actions.ts'
@@ -218,8 +217,7 @@ export class ServiceDetails {
       const stored = naming.find(grant)
       if (stored === undefined) return undefined
       const settings = metadata === undefined ? stored.settings : { ...stored.settings, metadata }
-      const error = findRejectedMetadata(stored.settings.metadata, settings.metadata, 'service')
-      if (error !== undefined) throw invalid(`${error.key}: ${error.message}`)
+      rejectInvalid(stored.settings.metadata, settings.metadata, 'service')
       const service = edit ? applyIntent(stored, { metadata, edit }) : { ...stored, settings }
       const { list } = service.instances
       const isEdited = (instance: Instance): boolean =>

@@ -34,6 +34,7 @@ import {
 import { jsonReply, isoDate } from './json-replies.ts'
 import { exactly } from './exact-fields.ts'
 import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
+import { rejectInvalid } from '../../../core/routing/metadata-errors.ts'
 import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
 import { withValues } from '../../../core/routing/impact.ts'
@@ -63,6 +64,7 @@ function setEndpoint(deps: HttpDeps): AnyEndpoint {
       const { ref, makePatch } = input
       const select = (service: RegistryService | undefined): OverrideTargets => {
         const instance = requireInstance(service, input)
+        rejectInvalid(instance.metadata, makePatch(instance).metadata ?? new Map(), 'instance')
         // The twin is persistent, and so cannot have an override that expires.
         const isTemporary = input.forMs !== undefined || input.scope === 'address'
         const twin = isTemporary ? undefined : findTwin(service, input, instance)

@@ -111,7 +111,8 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'No member could run the last three checks of an instance. Checks that a setting forbids ' +
       'do not count.',
     effect:
-      'The instances keep their last health, so DNS may return a failed one. ' +
+      'The instances keep their last health: DNS may return a failed one, and a pending one ' +
+      'stays out. ' +
       'If Cairn cannot resolve a host name, clients may fail to resolve it too.',
     alert: {
       name: 'CairnInstancesUnchecked',

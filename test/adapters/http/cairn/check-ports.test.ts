@@ -60,6 +60,18 @@ test.each<readonly [string, readonly (string | object)[]]>([
   expect(reply).not.toContain('check_target_shared')
 })
 
+test('an override cannot set an invalid check port', async () => {
+  await using http = await start({ instances: [OLD] })
+  const form = 'serviceName=web&ip=10.0.0.1&port=8001&metadata=health.port=abc'
+  const reply = await http.text('POST /cairn/v1/instance/override', form)
+  expect(reply).toMatch(/^400 .*health\.port: expected a port/)
+})
+
+test('another host can be removed beside a shared check port', async () => {
+  await using http = await start({ instances: [OLD, NEW, '10.0.0.2:8001'] })
+  expect(await define(http, { instances: [OLD, NEW] })).toContain('"isRefused":false')
+})
+
 test('a drain proceeds although the instance that takes over shares its check port', async () => {
   await using http = await start({ instances: [OLD, NEW] })
   await http.text('POST /cairn/v1/instance/drain?serviceName=web&ip=10.0.0.1&port=8001')

@@ -1,20 +1,20 @@
-import { mkdir, readdir, rm, stat, statfs } from 'node:fs/promises'
+import { mkdir, rm, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import type { BackupFile } from '../../core/store/backup-files.ts'
 import type { DurableStore } from '../../engine/ports.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import {
+  formatBackupName,
+  listOwnFiles,
+  type BackupName,
+  type BackupPlace,
+} from './backup-names.ts'
 import { withFiles } from './settings-files.ts'
-import { streamBackup } from './stream-backup.ts'
+import { isStoreEmpty, streamBackup } from './stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from './write-backup.ts'
 import { encryptBackup, type BackupChunks } from './encryption.ts'
 import { isEncrypted, openBackupFile, readBackupFiles } from './read-backup.ts'
-
-/**
- * Matches Cairn's backup file names; only these files are ever deleted. A `.part` file was left by
- * a killed process.
- */
-const NAME = /^cairn-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ\.backup(\.part)?$/
 
 /**
  * A backup leaves a tenth of its file system free, or this much on a large one. The database is
@@ -26,8 +26,7 @@ const RESERVE_SHARE = 0.1
 /** Thrown for a backup that would use up the reserve of free space. */
 class ReserveError extends CairnError {}
 
-export interface BackupDirectory {
-  readonly path: string
+export interface BackupDirectory extends BackupPlace {
   /** Number of most recent backups to retain. */
   readonly keep: number
   readonly recipients: readonly string[]
@@ -37,40 +36,49 @@ export interface BackupDirectory {
  * Writes a backup named after the current time. Deletes excess old backups once the new one is
  * complete, or earlier if it needs their space. Throws, and leaves no file, if the backup would
  * still use up the reserve of free space.
+ *
+ * The backup of an empty store displaces only its like, because the store may have lost its data.
  */
 export async function addBackup(
   store: DurableStore,
-  { path, keep, recipients }: BackupDirectory,
+  directory: BackupDirectory & { readonly id: string },
   now: Date,
   files: readonly BackupFile[] = [],
 ): Promise<BackupWriteResult & { readonly file: string }> {
+  const { path, id, keep, recipients } = directory
   await mkdir(path, { recursive: true, mode: 0o700 })
-  const name = `cairn-${formatFileTimestamp(now)}.backup`
-  const file = join(path, name)
-  const others = (await readdir(path)).filter((other) => NAME.test(other) && other !== name)
-  for (const other of others) if (other.endsWith('.part')) await rm(join(path, other))
+  for (const { name, isComplete } of await listOwnFiles(directory)) {
+    if (!isComplete) await rm(join(path, name))
+  }
+  const isEmpty = await isStoreEmpty(store)
+  const file = join(path, formatBackupName(id, now, isEmpty))
+  const listEarlier = async (): Promise<readonly BackupName[]> =>
+    (await listUntil(directory, now)).filter(({ name }) => join(path, name) !== file)
+  const isAlike = (other: BackupName): boolean => other.isEmpty === isEmpty
   const write = async (): Promise<BackupWriteResult> => {
     try {
       const pages = whileSpaceLasts(streamBackup(store, files), path)
       return await writeBackup(pages, file, { recipients })
     } catch (error) {
-      if (error instanceof ReserveError && (await deleteOldestForSpace(path))) return write()
+      if (!(error instanceof ReserveError)) throw error
+      if (await deleteOldestForSpace(path, (await listEarlier()).filter(isAlike))) return write()
       throw error
     }
   }
   const written = await write()
-  const complete = others.filter((other) => other.endsWith('.backup')).toSorted()
-  const old = complete.slice(0, Math.max(0, complete.length - keep + 1))
-  for (const other of old) await rm(join(path, other), { force: true })
+  const earlier = await listEarlier()
+  const surplus = earlier.filter(isAlike).slice(keep - 1)
+  const outdatedEmpty = isEmpty ? [] : earlier.filter((other) => other.isEmpty)
+  for (const { name } of [...surplus, ...outdatedEmpty]) await rm(join(path, name), { force: true })
   return { ...written, file }
 }
 
 /**
- * Deletes the oldest backup, and returns true if it did. The newest one always stays. So do all
- * others if even their space would not be enough for another backup of the newest one's size.
+ * Deletes the oldest of some backups, and returns true if it did. The newest one always stays. So
+ * do all others if even their space would not be enough for another backup of its size.
  */
-async function deleteOldestForSpace(path: string): Promise<boolean> {
-  const [newest, ...older] = (await listBackups(path, Infinity)).backups
+async function deleteOldestForSpace(path: string, names: readonly BackupName[]): Promise<boolean> {
+  const [newest, ...older] = await withSizes(path, names)
   const oldest = older.at(-1)
   if (newest === undefined || oldest === undefined) return false
   const { spareBytes } = await measureSpace(path)
@@ -100,10 +108,10 @@ async function* whileSpaceLasts(pages: AsyncIterable<string>, path: string): Bac
   }
 }
 
-/** Returns the time of the directory's latest complete backup, or undefined if there is none. */
-export async function latestBackupTime(path: string): Promise<Date | undefined> {
-  const [latest] = await listCompleteNames(path)
-  return latest === undefined ? undefined : timeOf(latest)
+/** Returns the time of the server's latest backup, or undefined if there is none. */
+export async function latestBackupTime(place: BackupPlace, now: Date): Promise<Date | undefined> {
+  const [latest] = await listUntil(place, now)
+  return latest?.at
 }
 
 export interface StoredBackup {
@@ -112,22 +120,26 @@ export interface StoredBackup {
   readonly bytes: number
 }
 
-/**
- * Lists the directory's complete backups, newest first. `count` is the total before `limit`
- * applies.
- */
+/** Lists the server's backups, newest first. `count` is the total before `limit` applies. */
 export async function listBackups(
-  path: string,
+  place: BackupPlace,
   limit: number,
 ): Promise<{ readonly count: number; readonly backups: readonly StoredBackup[] }> {
-  const names = await listCompleteNames(path)
+  const names = await listComplete(place)
+  return { count: names.length, backups: await withSizes(place.path, names.slice(0, limit)) }
+}
+
+async function withSizes(
+  path: string,
+  names: readonly BackupName[],
+): Promise<readonly StoredBackup[]> {
   const backups: StoredBackup[] = []
-  for (const name of names.slice(0, limit)) {
+  for (const { name, at } of names) {
     // The file may have been rotated out in the meantime.
     const stats = await stat(join(path, name)).catch(() => undefined)
-    if (stats !== undefined) backups.push({ name, at: timeOf(name), bytes: stats.size })
+    if (stats !== undefined) backups.push({ name, at, bytes: stats.size })
   }
-  return { count: names.length, backups }
+  return backups
 }
 
 type RedactFiles = (files: readonly BackupFile[]) => Promise<readonly BackupFile[]>
@@ -138,14 +150,14 @@ type RedactFiles = (files: readonly BackupFile[]) => Promise<readonly BackupFile
  * the server cannot read it. Throws `not_found` if there is no such backup.
  */
 export async function openBackup(
-  path: string,
+  place: BackupPlace,
   name: string,
   recipients: readonly string[] = [],
   redact: RedactFiles = () => Promise.resolve([]),
 ): Promise<Readable> {
-  const exists = (await listCompleteNames(path)).includes(name)
+  const exists = (await listComplete(place)).some((backup) => backup.name === name)
   if (!exists) throw new CairnError('not_found', 'the backup does not exist')
-  return Readable.from(readForDownload(join(path, name), recipients, redact))
+  return Readable.from(readForDownload(join(place.path, name), recipients, redact))
 }
 
 async function* readForDownload(
@@ -165,20 +177,14 @@ async function* readForDownload(
   }
 }
 
-/** Returns the file names of complete backups, newest first. */
-async function listCompleteNames(path: string): Promise<readonly string[]> {
-  const names = await readdir(path).catch(() => [])
-  const complete = names.filter((name) => NAME.test(name) && name.endsWith('.backup'))
-  return complete.toSorted().toReversed()
+async function listComplete(place: BackupPlace): Promise<readonly BackupName[]> {
+  return (await listOwnFiles(place)).filter(({ isComplete }) => isComplete)
 }
 
-/** Parses the timestamp in a backup's file name. */
-function timeOf(name: string): Date {
-  const [, day, time = ''] = /(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)Z/.exec(name) ?? []
-  return new Date(`${day}T${time.replaceAll('-', ':')}Z`)
-}
-
-/** Formats a sortable UTC timestamp without colons, which some file systems reject. */
-export function formatFileTimestamp(time: Date): string {
-  return `${time.toISOString().slice(0, 19).replaceAll(':', '-')}Z`
+/**
+ * Omits the backups with a future date. Either they or the present have a wrong clock, so they
+ * neither count as recent nor are deleted.
+ */
+async function listUntil(place: BackupPlace, now: Date): Promise<readonly BackupName[]> {
+  return (await listComplete(place)).filter(({ at }) => at <= now)
 }

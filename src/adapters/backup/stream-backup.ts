@@ -30,6 +30,13 @@ export async function* streamBackup(
   yield* frameBackup(lines, files)
 }
 
+/** Reads the store as a backup does, which also works on a member without a quorum. */
+export async function isStoreEmpty(store: DurableStore): Promise<boolean> {
+  using lines = new BackupLineBuffer(store)
+  const { done } = await lines[Symbol.asyncIterator]().next()
+  return done === true
+}
+
 /** Yields a backup's header, `files`, the `pages` of entry lines, and the checksum. */
 export async function* frameBackup(
   pages: Iterable<string> | AsyncIterable<string>,

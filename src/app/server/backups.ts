@@ -18,8 +18,9 @@ import type { EngineClock, DurableStore } from '../../engine/ports.ts'
 import type { BackupProgress } from '../../engine/status/backup-deadline.ts'
 import { CairnError, errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
-import { formatTimeOfDay } from '../settings/sections/backup.ts'
+import { DEFAULT_BACKUP_DIR, formatTimeOfDay } from '../settings/sections/backup.ts'
 import type { Settings } from '../settings/settings.ts'
+import { ensureBackupId, readBackupId } from './backup-id.ts'
 import { ClusterBackupSchedule } from './backup-schedule.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
 import { encryptBackup } from '../../adapters/backup/encryption.ts'
@@ -79,7 +80,7 @@ export class BackupManager {
     const { time } = this.#settings.backup
     if (time === 'off') return
     this.#tasks.use(await scheduleDaily(time, (due) => void this.#createDue(due)))
-    const latest = await latestBackupTime(this.#directory.path)
+    const latest = await latestBackupTime(this.#directory, new Date(this.#clock.wall()))
     const lastSeconds = Math.floor((latest?.getTime() ?? 0) / 1_000)
     this.#stats = { ...this.#stats, lastSeconds }
     const due = lastDue(time, new Date(this.#clock.wall()))
@@ -114,15 +115,15 @@ export class BackupManager {
     const { path: folder, keep } = this.#directory
     const { time } = this.#settings.backup
     const dailyAt = time === 'off' ? null : formatTimeOfDay(time)
-    const stored = await listBackups(folder, limit)
+    const stored = await listBackups(this.#directory, limit)
     const backups = stored.backups.map((backup) => ({ ...backup, at: backup.at.toJSON() }))
     return { folder, keep, dailyAt, ...stored, backups }
   }
 
   /** Opens a stored backup for reading. */
   open(name: string): Promise<Readable> {
-    const { path, recipients } = this.#directory
-    return openBackup(path, name, recipients, withoutSecrets)
+    const directory = this.#directory
+    return openBackup(directory, name, directory.recipients, withoutSecrets)
   }
 
   /** Streams a new backup. Only one may run at a time, because each reads the whole store. */
@@ -161,8 +162,11 @@ export class BackupManager {
 
   get #directory(): BackupDirectory {
     const { backup, server } = this.#settings
+    const path = resolve(server.dataDir, backup.dir)
     return {
-      path: resolve(server.dataDir, backup.dir),
+      path,
+      id: readBackupId(server.dataDir),
+      isDefault: path === resolve(server.dataDir, DEFAULT_BACKUP_DIR),
       keep: backup.keep,
       recipients: backup.recipients,
     }
@@ -195,7 +199,8 @@ export class BackupManager {
     const { made, failed } = this.#stats
     try {
       const now = new Date(this.#clock.wall())
-      const { file, bytes } = await addBackup(this.#store, folder, now, await this.#packSettings())
+      const own = { ...folder, id: ensureBackupId(this.#settings.server.dataDir) }
+      const { file, bytes } = await addBackup(this.#store, own, now, await this.#packSettings())
       const lastSeconds = Math.floor(now.getTime() / 1_000)
       this.#stats = { made: made + 1, failed, lastSeconds, lastBytes: bytes }
       this.#hasLastFailed = false

@@ -65,7 +65,14 @@ describe.skipIf(spawnSync('age', ['--version']).error !== undefined)('encrypted 
     const { dir, key, path, recipient, read } = setUp()
     writeFileSync(path, PLAIN)
     for (let round = 0; round < 2; round++) {
-      writeFileSync(path, Buffer.concat(await (await openBackup(dir, NAME, [recipient])).toArray()))
+      writeFileSync(
+        path,
+        Buffer.concat(
+          await (
+            await openBackup({ path: dir, id: undefined, isDefault: true }, NAME, [recipient])
+          ).toArray(),
+        ),
+      )
       await expect(read()).rejects.toThrow('is encrypted')
       expect(await read(key)).toHaveLength(1)
     }

@@ -10,6 +10,7 @@ import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { Cluster } from '../../support/test-cluster.ts'
 import { hasEtcd } from '../../support/etcd-process.ts'
 
+const MOUNT_BACKUPS = 'mkdir -p data/backups && mount -t tmpfs -o size=10m none data/backups'
 const MOUNT = 'mkdir -p data && mount -t tmpfs -o size=16m none data'
 const inOwnMounts = (command: string): readonly string[] => ['unshare', '-m', 'sh', '-c', command]
 const canMount = spawnSync('unshare', ['-m', 'mount', '-t', 'tmpfs', 'none', '/mnt']).status === 0
@@ -48,9 +49,9 @@ test.skipIf(!canMount)(
   'a scheduled backup leaves a tenth of the disk free, and the older backups',
   async () => {
     const old = 'cairn-2020-01-01T03-17-00Z.backup'
-    const disk = 'mkdir disk && mount -t tmpfs -o size=10m none disk && head -c 9216000 /dev/zero'
-    const wrapper = [...inOwnMounts(`${disk} >disk/${old} && exec "$@"`), 'sh']
-    const flags = ['--backup.dir=../disk', '--backup.keep=1']
+    const disk = `${MOUNT_BACKUPS} && head -c 9216000 /dev/zero`
+    const wrapper = [...inOwnMounts(`${disk} >data/backups/${old} && exec "$@"`), 'sh']
+    const flags = ['--backup.keep=1']
     await using server = await TestServer.start({ wrapper, flags, makesBackups: true })
     // The disk has 1.2 MiB free, of which the backup of these configs would take half.
     for (let i = 0; i < 10; i++) {
@@ -58,7 +59,9 @@ test.skipIf(!canMount)(
       await sendRequest(server.url + CONFIGS, { method: 'POST', body })
     }
     expect((await server.logged('backup_failed'))['message']).toContain('less than 1 MiB free')
-    expect(readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'disk'))).toEqual([old])
+    expect(readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'data/backups'))).toEqual([
+      old,
+    ])
   },
 )
 
@@ -69,16 +72,16 @@ test.skipIf(!canMount).each([
   // Of the 10 MiB, the old backups take 1,200 KiB, and the reserve is 1,024 KiB.
   const old = [1, 2, 3].map((day) => `cairn-2020-01-0${day}T03-17-00Z.backup`)
   const script = [
-    'mkdir disk && mount -t tmpfs -o size=10m none disk',
-    `head -c ${others} /dev/zero >disk/other`,
-    ...old.map((name) => `head -c 400K /dev/zero >disk/${name}`),
+    MOUNT_BACKUPS,
+    `head -c ${others} /dev/zero >data/backups/other`,
+    ...old.map((name) => `head -c 400K /dev/zero >data/backups/${name}`),
     'exec "$@"',
   ].join(' && ')
   const wrapper = [...inOwnMounts(script), 'sh']
-  const flags = ['--backup.dir=../disk']
-  await using server = await TestServer.start({ wrapper, flags, makesBackups: true })
+  await using server = await TestServer.start({ wrapper, makesBackups: true })
+  await sendRequest(`${server.url}${CONFIGS}?dataId=a&group=g&content=x`, { method: 'POST' })
   await server.logged(event)
-  const names = readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'disk'))
+  const names = readdirSync(join(`/proc/${server.pid}/root`, server.folder, 'data/backups'))
   expect(names.filter((name) => old.includes(name)).toSorted()).toEqual(old.slice(-left))
 })
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { renameSync, rmSync } from '../../../adapters/files/owner-fs.ts'
-import { formatFileTimestamp } from '../../../adapters/backup/backup-directory.ts'
+import { formatFileTimestamp } from '../../../adapters/backup/backup-names.ts'
 import { isDamagedError } from '../../../adapters/sqlite/database.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { backUpData } from '../backup/make-backup.ts'

@@ -158,9 +158,11 @@ test("a scheduled backup keeps a host's own schedule, and a download can lack th
   const { load, restore } = bareHost('[backup]\ntime = "off"\n')
   await restore(backup)
   expect(load().settings).toMatchObject({ dns: { failOpen: false }, backup: { time: 'off' } })
-  expect(await text(await openBackup(join(backup, '..'), NAME))).toBe(
-    readFileSync(await backupOf({}), 'utf8'),
-  )
+  expect(
+    await text(
+      await openBackup({ path: join(backup, '..'), id: undefined, isDefault: true }, NAME),
+    ),
+  ).toBe(readFileSync(await backupOf({}), 'utf8'))
 })
 
 async function scheduledBackupOf(bundle: Partial<SharedBundle>): Promise<string> {

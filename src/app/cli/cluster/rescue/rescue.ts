@@ -2,7 +2,7 @@
 // complete new one, so an interrupted rescue can be repeated.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { join } from 'node:path'
-import { formatFileTimestamp } from '../../../../adapters/backup/backup-directory.ts'
+import { formatFileTimestamp } from '../../../../adapters/backup/backup-names.ts'
 import { frameEntries } from '../../../../adapters/backup/stream-backup.ts'
 import { writeBackup } from '../../../../adapters/backup/write-backup.ts'
 import { createAuthority } from '../../../../adapters/certificates/authority.ts'

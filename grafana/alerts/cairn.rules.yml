@@ -691,6 +691,14 @@ groups:
           summary: >-
             etcd is full in job {{ $labels.job }}. Writes fail.
           runbook_url: docs/operations/alerts.md#cairnetcdfull
+      - alert: CairnEtcdRefuses
+        expr: max by (job) (cairn_cluster_problems{problem="etcd_refuses"}) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            etcd refuses the user of Cairn in job {{ $labels.job }}. Writes fail.
+          runbook_url: docs/operations/alerts.md#cairnetcdrefuses
       - alert: CairnWritesStalled
         expr: max by (job, member) (cairn_cluster_problems{problem="writes_stalled"}) > 0
         for: 30s

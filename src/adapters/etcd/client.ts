@@ -1,9 +1,11 @@
 import type { EtcdStatus } from '../../core/cluster/raft-status.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { EtcdChannel, type EtcdTls, type WatchHandle } from './channel.ts'
+import { isEtcdRefusal } from './errors.ts'
 import { STORE_KEY } from './keys.ts'
+import { readMemberStatus } from './member-status.ts'
 import { OwnEtcdTester } from './own-etcd.ts'
-import { AUTHENTICATE, MEMBER_STATUS } from './proto/cluster.ts'
+import { AUTHENTICATE } from './proto/cluster.ts'
 import { RANGE } from './proto/kv.ts'
 import { decodeWatch, encodeWatch, WATCH_PATH } from './proto/watch.ts'
 import type { EtcdWatchResponse, WatchRequest } from './proto/watch.ts'
@@ -81,6 +83,11 @@ export class EtcdClient implements Disposable {
   /** Status of the current etcd member, at most one second old. Undefined while disconnected. */
   get status(): EtcdStatus | undefined {
     return this.#channel === undefined ? undefined : this.#status
+  }
+
+  /** True if the client has no connection because etcd refuses its user. */
+  get isRefused(): boolean {
+    return isEtcdRefusal(this.#connectError)
   }
 
   /** URL of the current etcd member. */
@@ -182,7 +189,8 @@ export class EtcdClient implements Disposable {
           return await this.#connect(urls[this.#next % urls.length] ?? '')
         } catch (error) {
           if (!(error instanceof CairnError)) throw error
-          lastError = error
+          // A member that is merely down must not hide the refusal of the others.
+          if (!isEtcdRefusal(lastError)) lastError = error
           this.#next++
         }
       }
@@ -212,9 +220,7 @@ export class EtcdClient implements Disposable {
   }
 
   async #fetchStatus(channel: EtcdChannel, token: string = this.#token): Promise<EtcdStatus> {
-    const options = { token, deadlineMs: ETCD_DEADLINE_MS }
-    const bytes = await channel.call(MEMBER_STATUS.path, MEMBER_STATUS.encode(), options)
-    const status = MEMBER_STATUS.decode(bytes)
+    const status = await readMemberStatus(channel, { token, deadlineMs: ETCD_DEADLINE_MS })
     if (status.leader !== undefined) return status
     throw new CairnError(
       'unavailable',

@@ -43,10 +43,11 @@ const OVERSIZED_MESSAGE = 'received message larger than max'
  */
 const UNHEALTHY_MESSAGES = ['unhealthy cluster', 'not enough started members']
 /**
- * Texts of etcd errors (gRPC status 3) that require a new login: etcd no longer has the auth token,
- * or permissions have changed since the token was issued.
+ * Texts of etcd errors (gRPC status 3) that concern the login: the password is wrong, etcd no
+ * longer has the auth token, or permissions have changed since the token was issued.
  */
-const STALE_TOKEN_MESSAGES = [
+const LOGIN_MESSAGES = [
+  'authentication failed',
   'invalid auth token',
   'revision of auth store is old',
   'user name is empty',
@@ -83,6 +84,13 @@ export function isEtcdFull({ message }: CairnError): boolean {
   return message.includes(NO_SPACE_MESSAGE)
 }
 
+/** Returns true if etcd has refused Cairn's own user, in an error or in its cause. */
+export function isEtcdRefusal(error: unknown): boolean {
+  if (!(error instanceof CairnError)) return false
+  const { code, cause } = error
+  return code === 'unauthenticated' || code === 'permission_denied' || isEtcdRefusal(cause)
+}
+
 /**
  * Creates the error for a response that is not valid gRPC, for example from a proxy in front of
  * etcd. Its code is `timeout`, because the request may have taken effect.
@@ -94,7 +102,7 @@ export function notEtcdError(url: string, { message }: CairnError): CairnError {
 function codeOf(status: number, text: string): ErrorCode {
   const mentions = (phrases: readonly string[]): boolean =>
     phrases.some((phrase) => text.includes(phrase))
-  if (mentions(STALE_TOKEN_MESSAGES)) return 'unauthenticated'
+  if (mentions(LOGIN_MESSAGES)) return 'unauthenticated'
   if (mentions(UNHEALTHY_MESSAGES)) return 'conflict'
   if (mentions(NO_EFFECT_MESSAGES)) return 'unavailable'
   if (text.includes(NO_SPACE_MESSAGE)) return 'timeout'

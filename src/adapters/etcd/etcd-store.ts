@@ -15,7 +15,7 @@ import type { EngineClock, DurableStore, Telemetry } from '../../engine/ports.ts
 import type { Etcd } from './client.ts'
 import { Compaction } from './compaction.ts'
 import { EtcdConsistencyCheck } from './consistency-check.ts'
-import { isEtcdFull, storeMismatch } from './errors.ts'
+import { isEtcdFull, isEtcdRefusal, storeMismatch } from './errors.ts'
 import { STORE_KEY } from './keys.ts'
 import { Semaphore } from './semaphore.ts'
 import { RANGE } from './proto/kv.ts'
@@ -68,7 +68,7 @@ export interface EtcdStoreOptions {
   /** This member's name, which must be unique in the cluster. */
   readonly member: string
   readonly telemetry: Pick<Telemetry, 'event'>
-  readonly writeMonitor?: Pick<WriteMonitor, 'observe'>
+  readonly writeMonitor?: Pick<WriteMonitor, 'observe' | 'probe'>
   readonly historyBytes?: number
   /** The replica stays as it is until this promise resolves. */
   readonly after?: Promise<void> | undefined
@@ -280,6 +280,12 @@ export class EtcdStore implements DurableStore, Disposable {
     if (isEtcdFull(error) && !this.#isFull) {
       this.#isFull = true
       this.#telemetry.event('error', 'etcd_full', { message })
+    }
+    if (isEtcdRefusal(error)) {
+      // The refusal may have hit a read, which the monitor does not see.
+      this.#writeMonitor?.probe()
+      const refusal = `etcd refuses the user in cluster.etcd_user (${message})`
+      throw new CairnError('unavailable', refusal, { cause: error, reason: 'write_refused' })
     }
     if (code !== 'unavailable') throw error
     const reason = `${WRITE_REFUSED} (${message})`

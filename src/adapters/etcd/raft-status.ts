@@ -2,14 +2,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   buildRaftView,
   type EtcdMemberStatus,
+  type EtcdStatus,
   type RaftView,
 } from '../../core/cluster/raft-status.ts'
 import { CairnError, ignore, systemErrorCode } from '../../kernel/errors.ts'
-import { EtcdChannel } from './channel.ts'
+import { EtcdChannel, type EtcdCallOptions } from './channel.ts'
 import { ETCD_DEADLINE_MS, logInToEtcd, type EtcdClientOptions } from './client.ts'
 import { STORE_KEY } from './keys.ts'
+import { readMemberStatus } from './member-status.ts'
 import { RANGE } from './proto/kv.ts'
-import { MEMBER_LIST, MEMBER_STATUS, type EtcdMember } from './proto/cluster.ts'
+import { MEMBER_LIST, type EtcdMember } from './proto/cluster.ts'
 import type { EtcdMethod } from './proto/wire.ts'
 import type { QuotaCache } from './quota.ts'
 
@@ -37,10 +39,19 @@ class MemberConnections implements Disposable {
     method: EtcdMethod<Request, Response>,
     request: Request,
   ): Promise<Response> {
+    const { channel, options } = await this.#logIn(url)
+    return method.decode(await channel.call(method.path, method.encode(request), options))
+  }
+
+  async readStatus(url: string): Promise<EtcdStatus> {
+    const { channel, options } = await this.#logIn(url)
+    return await readMemberStatus(channel, options)
+  }
+
+  async #logIn(url: string): Promise<{ channel: EtcdChannel; options: EtcdCallOptions }> {
     const channel = await this.open(url)
     const token = await logInToEtcd(channel, this.config)
-    const options = { token, deadlineMs: ETCD_DEADLINE_MS, isLocal: true }
-    return method.decode(await channel.call(method.path, method.encode(request), options))
+    return { channel, options: { token, deadlineMs: ETCD_DEADLINE_MS, isLocal: true } }
   }
 
   [Symbol.dispose](): void {
@@ -128,7 +139,7 @@ async function fetchMemberStatus(
   const ask = async (url: string): Promise<EtcdMemberStatus> => {
     const { certificate } = await connections.open(url)
     const [status, storeOrigin] = await Promise.all([
-      connections.call(url, MEMBER_STATUS, undefined),
+      connections.readStatus(url),
       readStoreOrigin(url, connections),
     ])
     const quotaBytes = status.quotaBytes ?? (await quotas?.read(url, connections.config.tls))

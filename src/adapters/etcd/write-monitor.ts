@@ -3,7 +3,7 @@ import type { EngineClock } from '../../engine/ports.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Etcd } from './client.ts'
-import { isEtcdFull } from './errors.ts'
+import { isEtcdFull, isEtcdRefusal } from './errors.ts'
 import { writeKey } from './keys.ts'
 import { TXN } from './proto/kv.ts'
 
@@ -23,8 +23,9 @@ interface TimeoutSeries {
 }
 
 /**
- * Tells whether this member's writes keep timing out. A connection to an etcd with a leader does
- * not show that, because heartbeats pass a path that drops large packets.
+ * Tells whether this member's writes keep timing out, or are refused. A connection to an etcd with
+ * a leader shows neither: heartbeats pass a path that drops large packets, and an open watch
+ * outlives its login.
  */
 export class WriteMonitor implements Disposable {
   readonly #client: Pick<Etcd, 'call'>
@@ -35,6 +36,7 @@ export class WriteMonitor implements Disposable {
   #nextProbe: Disposable | undefined
   /** The number of filler characters in the next probe. */
   #padding = 0
+  #isRefused = false
   #isDisposed = false
 
   constructor(
@@ -51,6 +53,11 @@ export class WriteMonitor implements Disposable {
     return this.#timeouts.values().some(isLasting)
   }
 
+  /** True if etcd has refused this member's user, and no write has succeeded since. */
+  get isRefused(): boolean {
+    return this.#isRefused
+  }
+
   /** Records the outcome of a write of `length` characters, and passes that outcome on. */
   async observe<T>(length: number, write: Promise<T>): Promise<T> {
     const size = length > SMALL_LENGTH_MAX ? 'large' : 'small'
@@ -58,9 +65,14 @@ export class WriteMonitor implements Disposable {
       const outcome = await write
       this.#timeouts.delete(size)
       this.#timeouts.delete('small')
+      this.#isRefused = false
       return outcome
     } catch (error) {
       if (isUnanswered(error)) this.#recordTimeout(size)
+      if (isEtcdRefusal(error)) {
+        this.#isRefused = true
+        this.probe()
+      }
       throw error
     }
   }
@@ -103,7 +115,7 @@ export class WriteMonitor implements Disposable {
       mustRepeat = isUnanswered(error) || error.code === 'unavailable'
     }
     this.#nextProbe = undefined
-    if (mustRepeat || this.#padding > 0) this.probe()
+    if (mustRepeat || this.#isRefused || this.#padding > 0) this.probe()
   }
 }
 

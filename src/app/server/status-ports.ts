@@ -148,6 +148,8 @@ function createClusterPort(sources: StatusSources): StatusPorts['cluster'] {
     store: () => storage.shared?.store.stats(),
     isReplicaBlocked: () => storage.shared?.replica.isBlocked === true,
     areWritesStalled: () => storage.shared?.writeMonitor.isStalled === true,
+    isRefusedByEtcd: () =>
+      storage.shared?.client.isRefused === true || storage.shared?.writeMonitor.isRefused === true,
     probeWrites: (size) => storage.shared?.writeMonitor.probe(size),
     readRaft: () => raft.read(),
     readCaState: () => readCaState(settings),

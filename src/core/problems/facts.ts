@@ -13,6 +13,8 @@ export interface MemberReport {
   readonly canWrite: boolean
   /** True if the member's writes keep timing out. */
   readonly areWritesStalled?: boolean | undefined
+  /** True if etcd refuses the member's login or its writes. */
+  readonly isRefusedByEtcd?: boolean | undefined
   /** True if etcd lacks the data that the member's replica holds. */
   readonly isDataLost: boolean
   readonly isCompactionRefused: boolean
@@ -154,6 +156,7 @@ export function parseMemberReport(value: unknown): MemberReport {
     name: asString(json.name),
     canWrite: json.canWrite !== false,
     areWritesStalled: json.areWritesStalled === true,
+    isRefusedByEtcd: json.isRefusedByEtcd === true,
     isDataLost: json.isDataLost === true,
     isCompactionRefused: json.isCompactionRefused === true,
     certificates: Object.fromEntries(certificates),

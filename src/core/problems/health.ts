@@ -144,6 +144,12 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
   const holders = namesWhere(servers, ({ isDataLost }) => isDataLost)
   if (holders.length > 0) return createProblem('data_lost', { members: holders })
   if (raft.isFull) return createProblem('etcd_full', {})
+  // An etcd that refuses a user has responded, and shows that user nothing of its quorum.
+  const refused = listRefused(servers)
+  if (refused.length > 0) {
+    const isEverywhere = refused.length === namesWhere(servers, () => true).length
+    return isEverywhere ? createProblem('etcd_refuses', { members: refused }) : undefined
+  }
   // An expired certificate prevents new connections, but the established ones keep working.
   const isWriting = namesWhere(servers, ({ canWrite }) => canWrite).length > 0
   // A member notices the loss of the leader later than etcd does.
@@ -179,9 +185,16 @@ function findStall({ raft, servers }: ClusterFacts): Problem | undefined {
 
 function findCutOffMembers(servers: readonly ServerFacts[]): readonly Problem[] {
   const running = servers.filter(({ state }) => state === 'UP')
-  return namesWhere(running, ({ canWrite }) => !canWrite).map((name) =>
-    createProblem('member_cannot_write', { members: [name] }),
-  )
+  const refused = listRefused(running)
+  const cutOff = namesWhere(running, ({ name, canWrite }) => !canWrite && !refused.includes(name))
+  return [
+    ...(refused.length > 0 ? [createProblem('etcd_refuses', { members: refused })] : []),
+    ...cutOff.map((name) => createProblem('member_cannot_write', { members: [name] })),
+  ]
+}
+
+function listRefused(servers: readonly ServerFacts[]): readonly string[] {
+  return namesWhere(servers, ({ isRefusedByEtcd }) => isRefusedByEtcd === true)
 }
 
 function findStoppedServers(

@@ -161,6 +161,7 @@ export class ClusterHealthMonitor {
       name: self,
       canWrite: store?.canWrite ?? true,
       areWritesStalled: cluster.areWritesStalled(),
+      isRefusedByEtcd: cluster.isRefusedByEtcd(),
       isDataLost: store?.isDataLost ?? false,
       isCompactionRefused: store?.isCompactionRefused ?? false,
       certificates: listeners.certificates(),

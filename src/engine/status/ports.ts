@@ -101,6 +101,8 @@ interface ClusterPort {
   /** Returns true if the local replica cannot follow the store for lack of disk space. */
   isReplicaBlocked(): boolean
   areWritesStalled(): boolean
+  /** True if etcd refuses this member's login or its writes. */
+  isRefusedByEtcd(): boolean
   /** Finds out soon whether writes are stalled, even if no client writes. */
   probeWrites(size: WriteSize): void
   readRaft(): Promise<RaftView>

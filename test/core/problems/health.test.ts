@@ -192,6 +192,18 @@ test.each<[string, Changes, string, readonly string[]]>([
   ],
   ['an unknown quota', { b: { status: { quotaBytes: undefined } } }, 'healthy 1', []],
   [
+    'a password that etcd refuses',
+    everyone({ report: { isRefusedByEtcd: true, canWrite: false } }),
+    'failing 0',
+    ['etcd_refuses a,b,c'],
+  ],
+  [
+    'one member with an old password',
+    { b: { report: { isRefusedByEtcd: true, canWrite: false } } },
+    'degraded 1',
+    ['etcd_refuses b'],
+  ],
+  [
     'refused compaction',
     everyone({ report: { isCompactionRefused: true } }),
     'degraded 1',

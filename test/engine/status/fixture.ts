@@ -168,6 +168,7 @@ function createHealthyPorts(clock: SimClock): StatusPorts {
       store: () => undefined,
       isReplicaBlocked: () => false,
       areWritesStalled: () => false,
+      isRefusedByEtcd: () => false,
       probeWrites: vi.fn(),
       readRaft: async () => buildRaftView([]),
       readCaState: () => 'external',

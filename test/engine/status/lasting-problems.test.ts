@@ -97,6 +97,7 @@ const CAUSES: Readonly<Record<ProblemCode, Facts | readonly Facts[]>> = {
   data_lost: withStore({ isDataLost: true }),
   etcd_split: etcd({ storeOrigin: { store: 's', revision: 3 } }),
   etcd_full: etcd({ status: { ...ETCD, isFull: true } }),
+  etcd_refuses: asMember({}, { isRefusedByEtcd: true }),
   writes_stalled: asMember({}, { areWritesStalled: true }),
   member_cannot_write: withStore({ canWrite: false }),
   member_behind: asMember({}, { revision: 2, lastChange: 2 }),

@@ -25,6 +25,11 @@ export const CHINESE_PROBLEMS: Readonly<Record<string, ProblemDescription>> = {
     '无法保存变更，数据库域名无法跟随故障转移。',
     '请按 docs/operations/cluster-recovery.md 的“etcd is full”一节清理，最后运行：',
   ],
+  etcd_refuses: [
+    'etcd 拒绝 {members} 的登录或写入。',
+    '这些节点无法保存变更，其结果可能过时。',
+    '请更正 cluster.etcd_user 和 cluster.etcd_password_file 中的密码，然后重启 Cairn。如两者无误，请为该用户授权：',
+  ],
   writes_stalled: [
     '{members} 的 etcd 是 leader，但写入持续超时。',
     '无法保存变更，数据库域名可能无法跟随故障转移。',

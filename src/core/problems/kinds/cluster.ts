@@ -29,6 +29,7 @@ export interface ClusterProblemFacts extends CertificateProblemFacts {
   /** Each side lists the names of etcds that agree. */
   readonly etcd_split: { readonly sides: readonly string[] }
   readonly etcd_full: unknown
+  readonly etcd_refuses: unknown
   readonly writes_stalled: unknown
   readonly member_cannot_write: unknown
   readonly member_behind: unknown
@@ -125,6 +126,25 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
       message: 'etcd has reached its quota and rejects writes.',
       advice: `Free space as "etcd is full" in ${RECOVERY} describes. The last step is`,
       command: 'etcdctl alarm disarm',
+    }),
+  },
+  etcd_refuses: {
+    label: "etcd refuses Cairn's user",
+    severity: 'error',
+    isOutage: true,
+    meaning: "An etcd of your own refuses a member's password, or its access to the prefix.",
+    effect: 'These members cannot save changes, and their answers may become outdated.',
+    alert: {
+      name: 'CairnEtcdRefuses',
+      for: '30s',
+      summary: 'etcd refuses the user of Cairn in job {job}. Writes fail.',
+    },
+    describe: ({ on }) => ({
+      message: `etcd refuses the login or the writes of ${on}.`,
+      advice:
+        'Correct cluster.etcd_user and the password in cluster.etcd_password_file, and restart ' +
+        'Cairn. If both are right, give the user its permission',
+      command: 'etcdctl role grant-permission ROLE --prefix readwrite cairn/',
     }),
   },
   writes_stalled: {

@@ -5,7 +5,7 @@ import {
   respondWith,
   WELL_BEHAVED,
 } from '../../adapters/dns/forward/fake-upstream.ts'
-import { DnsClient } from '../../support/dns-client.ts'
+import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
@@ -61,4 +61,16 @@ test('a reload enables forwarding beside an unroutable server, and a flush drops
   await runCairn(['why', 'new.example', '--server', server.url])
   expect(new Set(types).size, 'the types that `why` asks upstream').toBe(1)
   expect(server.log.filter(({ level }) => level === 'error')).toEqual([])
+})
+
+test('a stored wildcard neither answers for a service, nor passes its name upstream', async () => {
+  await using upstream = await FakeUpstream.start()
+  await using server = await TestServer.start({ flags: [`--dns.forward=${upstream.address}`] })
+  const cairn = (...args: string[]) => runCairn([...args, `--server=${server.url}`])
+  await cairn('record', 'add', '*.corp.example', '10.0.0.80')
+  using dns = new DnsClient(server.dns)
+  expect(await dns.addresses('other.corp.example')).toEqual(['10.0.0.80'])
+  expect(rcodeOf(await dns.query('db.nacos.corp.example', 'A'))).toBe('NXDOMAIN')
+  expect((await cairn('why', 'db.nacos.corp.example')).stdout).toContain('never stands in')
+  expect(upstream.names.filter((name) => name.includes('nacos'))).toEqual([])
 })

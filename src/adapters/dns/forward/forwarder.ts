@@ -280,7 +280,7 @@ export class Forwarder {
       onFailure(question, route)
       if (cache.find(question, now()) !== undefined)
         for (const upstream of route.upstreams) upstream.recordLostDomain(lookup.domain)
-    } else if (!isOutranked(outcome.entry, question, cache, now())) {
+    } else if (!isOutranked(outcome, question, cache, now())) {
       const entry = narrowDenial(outcome.entry, question, cache, now())
       if (lookup.isCacheable) cache.put(question, entry, now())
       if (lookup.hasBlocked) this.#deps.onHealthyShed()

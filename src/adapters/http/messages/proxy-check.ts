@@ -6,7 +6,7 @@ import { PROBE_ROUTE } from './tls-check.ts'
 
 const OTHER_HOST: HttpReply = {
   ...textReply(
-    'this server has no authentication, so it serves only its own host. On that host, run ' +
+    'this server has no authentication, so it serves only loopback clients. On its host, run ' +
       '`cairn auth enable`, or set access.allow_unauthenticated = true ' +
       'if the proxy does the login\n',
     403,

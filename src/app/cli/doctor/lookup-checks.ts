@@ -46,7 +46,7 @@ export async function checkSearchDomains({ zone, host }: DnsSetup): Promise<read
   const [resolver] = host.resolvers
   if (resolver === undefined) return []
   const label = `cairn-${randomBytes(6).toString('hex')}`
-  const findings = host.search.map(async (domain, index): Promise<readonly Finding[]> => {
+  const findings = host.search.map(async (domain): Promise<readonly Finding[]> => {
     const resolves = async (name: string): Promise<boolean> =>
       hasRecords((await probeName(resolver, `${name}.${domain}`)).response)
     if (await resolves(`${label}.${zone}`)) {
@@ -54,8 +54,8 @@ export async function checkSearchDomains({ zone, host }: DnsSetup): Promise<read
       const advice = `Remove ${domain} from the search list, or end names with a dot: NAME.${zone}.`
       return [warn('search', message, advice)]
     }
-    if (host.search.indexOf(zone) <= index || !(await resolves(label))) return []
-    const message = `a wildcard in ${domain} answers for the short names of services`
+    if (!(await resolves(label))) return []
+    const message = `a wildcard in ${domain} can answer for the short names of services`
     return [warn('search', message, `Use full names, such as NAME.${zone}.`)]
   })
   return (await Promise.all(findings)).flat()

@@ -23,7 +23,8 @@ export function describeSource(
     return hidesRecord ? { kind: 'service_zone', zone, hidesRecord, text } : undefined
   }
   const isOwn = explanation.location.kind !== 'elsewhere' || explanation.answers.length > 0
-  const record = isOwn ? describeRecord(store, name, kind === 'stored') : undefined
+  const isDenied = explanation.rcode === 'NXDOMAIN' && explanation.answers.length === 0
+  const record = isOwn ? describeRecord(store, name, kind === 'stored', isDenied) : undefined
   if (kind !== 'stored') return record && { ...record, hidesRecord }
   const text = record ? `${record.text} in the zone ${zone}` : `the stored zone ${zone}`
   return { kind: record?.kind ?? kind, zone, hidesRecord, text }
@@ -33,6 +34,7 @@ function describeRecord(
   { tree }: RecordStore,
   name: string,
   isInZone: boolean,
+  isDenied: boolean,
 ): { readonly kind: 'stored' | 'reverse'; readonly text: string } | undefined {
   for (const suffix of listSuffixes(name)) {
     const closest = tree.nodes.get(suffix)
@@ -43,7 +45,8 @@ function describeRecord(
       if (target !== undefined && node.parent)
         return { kind: 'reverse', text: `the reverse record of ${target}` }
       const noun = isWildcard(node.name) ? 'wildcard' : 'record'
-      return { kind: 'stored', text: `the stored ${noun} ${target ?? node.name}` }
+      const note = isDenied && suffix !== name ? ' (which never stands in for a service)' : ''
+      return { kind: 'stored', text: `the stored ${noun} ${target ?? node.name}${note}` }
     }
     // In a zone, only the closest encloser's wildcard applies (RFC 4592).
     if (isInZone && closest !== undefined) break

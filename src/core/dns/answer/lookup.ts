@@ -576,17 +576,18 @@ export class NameLookup {
   /** Looks up `*.ENCLOSER`. The main thread may have removed it since the encloser was read. */
   #useWildcard(key: Uint8Array, length: number, labelAt: Uint8Array, encloser: number): void {
     const encloserAt = labelAt[encloser] ?? 0
-    const isForService = this.#isBelowServiceZone(key, labelAt, encloser)
+    // A signed zone cannot prove that its wildcard does not apply.
+    const isForService =
+      this.#isBelowServiceZone(key, labelAt, encloser) &&
+      !this.hasFlag(this.#apexOf(this.block), BLOCK_FLAG.SIGNED)
     const wildcard = this.#wildcard
     wildcard[0] = 1
     wildcard[1] = WILDCARD_LABEL
     for (let i = encloserAt; i < length; i++) wildcard[2 + i - encloserAt] = key[i] ?? 0
-    const block = isForService
-      ? 0
-      : this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
-    if (block !== 0) this.#setResult(LOOKUP_RESULT.WILDCARD, block)
+    const block = this.#finder.find(this.#wildcardView, 0, 2 + length - encloserAt)
+    if (block !== 0 && !isForService) this.#setResult(LOOKUP_RESULT.WILDCARD, block)
     // Without its wildcard, a stored name outside all zones says nothing about names below it.
-    else if (this.isLoose) this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
+    else if (block === 0 && this.isLoose) this.#setResult(LOOKUP_RESULT.NOT_LOCAL, 0)
     else this.#setResult(LOOKUP_RESULT.NO_SUCH_NAME, this.block)
   }
 

@@ -5,14 +5,19 @@ import type { ForwardQuestion } from './question.ts'
 
 /**
  * Returns true if `entry` is a fallback's denial of records that a preferred server has given. Even
- * a private fallback, such as a router, may not know internal names.
+ * a private fallback, such as a router, may not know internal names. An unconfirmed denial also
+ * yields to the records that the second opinion has given.
  */
 export function isOutranked(
-  entry: CacheEntry,
+  { entry, isUnconfirmed }: { readonly entry: CacheEntry; readonly isUnconfirmed?: boolean },
   question: ForwardQuestion,
   cache: ForwardCache,
   now: number,
 ): boolean {
+  if (isUnconfirmed === true) {
+    const known = cache.find(question, now)?.entry
+    return known?.isFallback === true && !known.isDenial
+  }
   if (!entry.isFallback || !entry.isDenial) return false
   const cached = cache.find(question, now)?.entry
   if (cached?.isFallback !== false || cached.rcode !== RCODE.NOERROR) return false

@@ -50,7 +50,8 @@ export interface OutgoingQuery {
 }
 
 export type ResolutionOutcome =
-  | { readonly kind: 'answer'; readonly entry: CacheEntry }
+  /** `isUnconfirmed` marks a denial on which the second opinion has not responded. */
+  | { readonly kind: 'answer'; readonly entry: CacheEntry; readonly isUnconfirmed?: true }
   | { readonly kind: 'failure'; readonly ede: number }
 
 /**
@@ -196,6 +197,7 @@ export class Resolution {
     if (this.isPaused && this.#refuser) return this.#askAgain(this.#refuser, now)
     const last = this.#exchanges.at(-1)
     if (last !== undefined && last.isOpen && !last.isTimedOut) {
+      if (last.via === 'tcp') last.upstream.recordTcpTimeout(now)
       const action = this.#useUdpResponse(last, now)
       if (action !== undefined) return action
       last.isTimedOut = true
@@ -314,7 +316,11 @@ export class Resolution {
     // fragments are easier to forge.
     const { responseBytesMax } = exchange.request
     const isParsed = reply.parse(bytes)
-    const isInDoubt = isParsed && mayBeCut(reply, this.question, bytes.length, responseBytesMax)
+    if (exchange.via === 'tcp') exchange.upstream.recordTcpResponse()
+    const isInDoubt =
+      isParsed &&
+      mayBeCut(reply, this.question, bytes.length, responseBytesMax) &&
+      !exchange.upstream.dropsTcp(now)
     const needsTcp =
       isTruncated ||
       bytes.length > responseBytesMax ||
@@ -444,8 +450,12 @@ export class Resolution {
   }
 
   #giveUp(): ResolutionAction {
-    // An unconfirmed denial is not cached, so that the name resolves once the other server is back.
-    const entry = this.#doubted?.copy({ ttl: 0 }) ?? this.#denial?.entry
+    if (this.#doubted !== undefined) {
+      // This denial is not cached, so that the name resolves once the other server is back.
+      const entry = this.#doubted.copy({ ttl: 0 })
+      return { kind: 'done', outcome: { kind: 'answer', entry, isUnconfirmed: true } }
+    }
+    const entry = this.#denial?.entry
     const outcome: ResolutionOutcome =
       entry === undefined ? { kind: 'failure', ede: this.#ede } : { kind: 'answer', entry }
     return { kind: 'done', outcome }

@@ -132,7 +132,8 @@ export function isPrivateQuestion(
   if (match?.kind === 'site' || (match?.kind === 'private' && forwardsPrivateReverse !== true)) {
     // A validating client accepts the unsigned answers of a zone such as `10.in-addr.arpa` only
     // after the public parent zone has proved that there is no DS record.
-    return type !== TYPE.DS || match.suffix.length < name.length
+    // `local` and `test` have no delegation to prove.
+    return type !== TYPE.DS || match.suffix.length < name.length || isSingleLabel(name)
   }
   return isSingleLabel(name) && forwardsSingleLabels !== true && !VALIDATION_TYPES.has(type)
 }

@@ -59,6 +59,10 @@ const EDNS_RETEST_MS = 300_000
  * EDNS but answered them without it.
  */
 const EDNS_FAILURES_MAX = 3
+/** After this many timeouts over TCP in a row, complete-looking UDP responses are not repeated. */
+const TCP_TIMEOUTS_MAX = 3
+/** How long that lasts. Short, because such a response may lack instances. */
+const TCP_RETEST_MS = 10_000
 /**
  * After this many UDP responses with altered letter case, an upstream is assumed not to preserve
  * case. A single such response over TCP has the same effect.
@@ -146,6 +150,8 @@ export class Upstream {
   /** Queries go without EDNS until this time. */
   #noEdnsUntil = 0
   /** The consecutive questions that succeeded only without EDNS. Below `EDNS_FAILURES_MAX`. */
+  #tcpTimeouts = 0
+  #dropsTcpUntil = -Infinity
   #ednsFailures = 0
   /** Queries go without a random letter case until this time. */
   #foldsCaseUntil = 0
@@ -245,6 +251,20 @@ export class Upstream {
     if (++this.#ednsFailures < EDNS_FAILURES_MAX) return
     this.#ednsFailures = 0
     this.#noEdnsUntil = now + EDNS_RETEST_MS
+  }
+
+  /** True if TCP keeps timing out, as behind a firewall that passes only UDP. */
+  dropsTcp(now: number): boolean {
+    return now < this.#dropsTcpUntil
+  }
+
+  recordTcpTimeout(now: number): void {
+    if (++this.#tcpTimeouts >= TCP_TIMEOUTS_MAX) this.#dropsTcpUntil = now + TCP_RETEST_MS
+  }
+
+  recordTcpResponse(): void {
+    this.#tcpTimeouts = 0
+    this.#dropsTcpUntil = -Infinity
   }
 
   preservesCase(now: number): boolean {

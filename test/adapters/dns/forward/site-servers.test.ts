@@ -1,5 +1,5 @@
 /** Which upstream servers get which names, and whether a client gets all that they know. */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { AnswerParts } from '../../../core/dns/forward/upstream-message.ts'
 import { FIRST, NXDOMAIN, settle, SimulatedSite } from './simulated-site.ts'
 
@@ -87,13 +87,22 @@ describe("after a private server's NXDOMAIN", () => {
     site.first.loss = 0
     expect(await resolve('wiki.corp.example.')).toBe(FIRST)
   })
+
+  test('an expired answer of the public server outlasts its silence', async () => {
+    const { site, denying, resolve } = forwardTo(FIRST, ROUTER)
+    denying.add(ROUTER)
+    expect(await resolve('wiki.corp.example.')).toBe(FIRST)
+    site.first.loss = 1
+    await vi.advanceTimersByTimeAsync(600_000)
+    expect(await resolve('wiki.corp.example.')).toBe(FIRST)
+  })
 })
 
 const AUTHORITATIVE = 0x8580
 const RECURSIVE = 0x8180
 
 /** Returns the transports over which a query for `count` addresses is forwarded. */
-async function listTransports(flags: number, ttl: number, count: number, edns: number) {
+async function listTransports(flags: number, ttl: number, count: number, edns: number, times = 1) {
   const site = new SimulatedSite({ forward: [`${FIRST}:53`] })
   const answers = Array.from({ length: count }, (_, i) => `web.consul. ${ttl} A 10.0.0.${i + 1}`)
   const transports: string[] = []
@@ -103,8 +112,10 @@ async function listTransports(flags: number, ttl: number, count: number, edns: n
     // The server has no TCP, so the client must get the first response.
     return transport === 'tcp' ? 'silence' : { flags, answers }
   }
-  const { result } = await settle(site.ask('web.consul.', undefined, 'A', { edns }))
-  expect(result).toMatch(/^10\.0\.0\./)
+  for (let i = 0; i < times; i++) {
+    const { result } = await settle(site.ask('web.consul.', undefined, 'A', { edns }))
+    expect(result).toMatch(/^10\.0\.0\./)
+  }
   return transports.join(' ')
 }
 
@@ -117,4 +128,9 @@ test.each([
 ])('a response without TC is fetched again %s', async (...row) => {
   const [, flags, ttl, count, edns, expected] = row
   expect(await listTransports(flags, ttl, count, edns)).toBe(expected)
+})
+
+test('lookups stop waiting for a server that is silent over TCP', async () => {
+  const transports = await listTransports(AUTHORITATIVE, 0, 2, 8192, 5)
+  expect(transports).toBe('udp tcp udp tcp udp tcp udp udp')
 })

@@ -45,6 +45,7 @@ test.each([
   ['77.0.0.10.in-addr.arpa.', 'PTR', '3'],
   ['77.0.64.100.in-addr.arpa.', 'PTR', '3'],
   ['5.10.in-addr.arpa.', 'DS', '3'],
+  ['local.', 'DS', '3'],
   ['1.d.f.ip6.arpa.', 'SOA', '3'],
 ] as const)('%s %s goes only to private servers, and is otherwise denied', (name, type, denial) => {
   const mixed = createFixture({ servers: [PRIVATE, PUBLIC] })

@@ -158,7 +158,12 @@ async function logIn(
     keepaliveInterval: KEEPALIVE_MS,
     // `watchSilence` decides when the connection is lost.
     keepaliveCountMax: Infinity,
-    algorithms: { serverHostKey: algorithmsFor(config, knownKeys) },
+    algorithms: {
+      serverHostKey: algorithmsFor(config, knownKeys),
+      kex: limitTo(config.algorithms.kex),
+      cipher: limitTo(config.algorithms.cipher),
+      hmac: limitTo(config.algorithms.hmac),
+    },
     hostVerifier: (blob: Buffer, verify: (isGood: boolean) => void) => {
       clearTimeout(timeout)
       // ssh2 corrupts the packets that it sends while a later key exchange waits for this answer.
@@ -259,6 +264,12 @@ function algorithmsFor(
   return [...first, ...others]
     .flatMap(([, names]) => names)
     .filter((name) => hostKeyAlgorithms.includes(name))
+}
+
+/** Makes ssh2 offer only those of its default algorithms that are allowed. */
+function limitTo(allowed: readonly string[]): Record<'append' | 'prepend' | 'remove', RegExp[]> {
+  const others = new RegExp(`^(?!(?:${allowed.map((name) => RegExp.escape(name)).join('|')})$)`)
+  return { append: [], prepend: [], remove: [others] }
 }
 
 const ALGORITHMS: readonly (readonly [string, readonly ServerHostKeyAlgorithm[]])[] = [

@@ -26,6 +26,7 @@ const OPENSSH_ONLY_KEY_TYPE = /^sk-|-cert-v01@/
 /** Returns the reason why only `ssh` can log in to a host, or undefined if ssh2 can. */
 export async function whyOpenSsh(config: HostConfig): Promise<string | undefined> {
   const { proxyCommand, unsupportedOption, methods } = config
+  if (config.hasOpenMaster) return 'a master connection is open'
   if (proxyCommand !== undefined) return 'ProxyCommand is set'
   if (unsupportedOption !== undefined) return `${unsupportedOption} is set`
   if (methods.includes('hostbased')) return 'HostbasedAuthentication is set'

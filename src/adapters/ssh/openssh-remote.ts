@@ -29,11 +29,13 @@ export async function connectOpenSsh(
   configFile: string | undefined,
   isInteractive: boolean,
 ): Promise<RemoteHost> {
-  const { strict } = await readHostConfig(destination, configFile)
+  const { strict, undoingOptions, hasOpenMaster } = await readHostConfig(destination, configFile)
   // Under `StrictHostKeyChecking no`, ssh logs in despite a changed key and only withholds the
   // login password. It cannot know that we send the sudo password and private keys afterwards.
-  const overrides = strict === 'accept-new' ? ['StrictHostKeyChecking=accept-new'] : []
-  const remote = new OpenSshRemote(destination, configFile, isInteractive, overrides)
+  const strictness = strict === 'accept-new' ? ['StrictHostKeyChecking=accept-new'] : []
+  const batchMode = `BatchMode=${isInteractive ? 'no' : 'yes'}`
+  const overrides = [...strictness, ...undoingOptions, batchMode]
+  const remote = new OpenSshRemote(destination, configFile, hasOpenMaster, overrides)
   const failure = await remote.logIn(isInteractive)
   if (failure === undefined) return remote
   remote[Symbol.dispose]()
@@ -58,22 +60,29 @@ function onFinished(program: ChildProcess, listener: (code: number | null) => vo
   })
 }
 
+function listMasterOptions(dir: string): readonly string[] {
+  return [
+    'ControlMaster=auto',
+    `ControlPath=${join(dir, 's')}`,
+    `ControlPersist=${PERSIST_SECONDS}`,
+  ]
+}
+
 class OpenSshRemote implements RemoteHost {
-  readonly #dir = mkdtempSync(join(tmpdir(), 'cairn-ssh-'))
+  /** The directory of Cairn's own master connection. Undefined if it uses the user's. */
+  readonly #dir: string | undefined
   readonly #args: readonly string[]
 
   constructor(
     destination: string,
     configFile: string | undefined,
-    isInteractive: boolean,
+    hasOpenMaster: boolean,
     overrides: readonly string[],
   ) {
+    this.#dir = hasOpenMaster ? undefined : mkdtempSync(join(tmpdir(), 'cairn-ssh-'))
     const options = [
       ...overrides,
-      `BatchMode=${isInteractive ? 'no' : 'yes'}`,
-      'ControlMaster=auto',
-      `ControlPath=${join(this.#dir, 's')}`,
-      `ControlPersist=${PERSIST_SECONDS}`,
+      ...(this.#dir === undefined ? ['ControlMaster=no'] : listMasterOptions(this.#dir)),
       'ServerAliveInterval=5',
       'ServerAliveCountMax=3',
     ]
@@ -115,10 +124,12 @@ class OpenSshRemote implements RemoteHost {
   }
 
   [Symbol.dispose](): void {
+    const dir = this.#dir
+    if (dir === undefined) return
     const [destination = ''] = this.#args.slice(-1)
     const args = [...this.#args.slice(0, -2), '-O', 'exit', '--', destination]
     spawn('ssh', args, { stdio: 'ignore' }).on('exit', () => {
-      rmSync(this.#dir, { recursive: true, force: true })
+      rmSync(dir, { recursive: true, force: true })
     })
   }
 }

@@ -3,6 +3,16 @@ import { userInfo } from 'node:os'
 import { isAbsolute } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError, systemErrorCode, errorMessage } from '../../kernel/errors.ts'
+import {
+  findUnknownOption,
+  listChangedOptions,
+  listUndoingOptions,
+  parseSshOptions,
+  type SshOptions,
+} from './ssh-options.ts'
+
+/** A master on this host responds at once, unless it hangs. */
+const MASTER_TIMEOUT_MS = 5_000
 
 /** Each way to log in, in the default order of `ssh`, with the option that can turn it off. */
 const METHOD_OPTIONS = [
@@ -29,11 +39,17 @@ export interface HostConfig {
   readonly hasKeyAlias: boolean
   readonly knownHosts: readonly string[]
   readonly hostKeyAlgorithms: readonly string[]
+  /** The other allowed algorithms, by the names that ssh2 gives to their kinds. */
+  readonly algorithms: Readonly<Record<'kex' | 'cipher' | 'hmac', readonly string[]>>
   /**
    * Name of a configured option that the ssh2 library cannot honour, such as
    * `CheckHostIP`. Undefined if there is none.
    */
   readonly unsupportedOption: string | undefined
+  /** Values for `ssh -o` that undo options for a person's shell, such as `RemoteCommand`. */
+  readonly undoingOptions: readonly string[]
+  /** True if the user has a master connection open, which needs no further login. */
+  readonly hasOpenMaster: boolean
   readonly strict: 'ask' | 'accept-new' | 'refuse'
   readonly isHashed: boolean
   /** The enabled ways to log in, in the order in which `ssh` tries them. */
@@ -56,20 +72,6 @@ export interface HostConfig {
   readonly proxyCommand: string | undefined
 }
 
-/** Options that only OpenSSH implements, each with the value that turns it off. */
-const OPENSSH_ONLY_OPTIONS: Readonly<Record<string, string>> = {
-  AddressFamily: 'any',
-  BindAddress: 'none',
-  BindInterface: 'none',
-  CheckHostIP: 'no',
-  KnownHostsCommand: 'none',
-  NoHostAuthenticationForLocalhost: 'no',
-  NumberOfPasswordPrompts: '3',
-  RequiredRSASize: '1024',
-  RevokedHostKeys: 'none',
-  VerifyHostKeyDNS: 'false',
-}
-
 /**
  * Resolves a destination with `ssh -G`. `destination` has any form that `ssh` accepts, such as
  * `admin@10.0.0.1` or `ssh://admin@10.0.0.1:2222`.
@@ -79,9 +81,19 @@ export async function readHostConfig(
   configFile: string | undefined,
 ): Promise<HostConfig> {
   const file = configFile === undefined ? [] : ['-F', configFile]
+  const [options, defaults] = await Promise.all([
+    readOptions(file, destination),
+    readOptions(['-F', '/dev/null'], destination),
+  ])
+  const hasOpenMaster = options.has('controlpath') && (await isMasterOpen(file, destination))
+  const changed = listChangedOptions(options, defaults)
+  return { ...toHostConfig(options, changed, process.env), hasOpenMaster }
+}
+
+async function readOptions(file: readonly string[], destination: string): Promise<SshOptions> {
   try {
     const { stdout } = await promisify(execFile)('ssh', [...file, '-G', '--', destination])
-    return parseHostConfig(stdout, process.env)
+    return parseSshOptions(stdout)
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') {
       throw new CairnError(
@@ -95,14 +107,19 @@ export async function readHostConfig(
   }
 }
 
-/** Parses the output of `ssh -G`. */
-function parseHostConfig(text: string, env: NodeJS.ProcessEnv): HostConfig {
-  const rows = text.split('\n').map((line): readonly [string, string] => {
-    const [, name = '', value = ''] = /^(\S+) (.*)$/.exec(line) ?? []
-    return [name, value]
+function isMasterOpen(file: readonly string[], destination: string): Promise<boolean> {
+  const args = [...file, '-O', 'check', '--', destination]
+  return new Promise((resolve) => {
+    execFile('ssh', args, { timeout: MASTER_TIMEOUT_MS }, (error) => resolve(error === null))
   })
-  const all = (name: string): readonly string[] =>
-    rows.flatMap(([key, value]) => (key === name ? [value] : []))
+}
+
+function toHostConfig(
+  options: SshOptions,
+  changed: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Omit<HostConfig, 'hasOpenMaster'> {
+  const all = (name: string): readonly string[] => options.get(name) ?? []
   const first = (name: string): string | undefined => all(name).find((value) => value !== 'none')
   const files = (name: string): readonly string[] =>
     all(name)
@@ -129,7 +146,14 @@ function parseHostConfig(text: string, env: NodeJS.ProcessEnv): HostConfig {
     hasKeyAlias: first('hostkeyalias') !== undefined,
     knownHosts: [...userFiles, ...globalFiles],
     hostKeyAlgorithms: (first('hostkeyalgorithms') ?? '').split(','),
-    unsupportedOption: findUnsupportedOption(first, userFiles, globalFiles),
+    algorithms: {
+      kex: (first('kexalgorithms') ?? '').split(','),
+      cipher: (first('ciphers') ?? '').split(','),
+      hmac: (first('macs') ?? '').split(','),
+    },
+    unsupportedOption:
+      findUnknownOption(changed) ?? findUnsupportedValue(first, userFiles, globalFiles),
+    undoingOptions: listUndoingOptions(changed),
     strict: isLax ? 'accept-new' : checking === 'ask' ? 'ask' : 'refuse',
     isHashed: first('hashknownhosts') === 'yes',
     methods: loginMethodsOf(first),
@@ -154,7 +178,7 @@ function loginMethodsOf(valueOf: (name: string) => string | undefined): readonly
   return methods.filter((method) => mayPrompt || !PROMPTING_METHODS.has(method))
 }
 
-function findUnsupportedOption(
+function findUnsupportedValue(
   valueOf: (name: string) => string | undefined,
   userFiles: readonly string[],
   globalFiles: readonly string[],
@@ -163,11 +187,8 @@ function findUnsupportedOption(
   if (userFiles.length === 0 || !userFiles.every(isAbsolute)) return 'UserKnownHostsFile'
   if (!globalFiles.every(isAbsolute)) return 'GlobalKnownHostsFile'
   const accepted = valueOf('pubkeyacceptedalgorithms')?.split(',') ?? SSH2_SIGNATURES
-  if (!SSH2_SIGNATURES.every((name) => accepted.includes(name))) return 'PubkeyAcceptedAlgorithms'
-  const enabled = Object.entries(OPENSSH_ONLY_OPTIONS).find(
-    ([name, off]) => (valueOf(name.toLowerCase()) ?? off) !== off,
-  )
-  return enabled?.[0]
+  const acceptsAll = SSH2_SIGNATURES.every((name) => accepted.includes(name))
+  return acceptsAll ? undefined : 'PubkeyAcceptedAlgorithms'
 }
 
 /** Resolves `IdentityAgent`, which is `none`, a path, `SSH_AUTH_SOCK` or `$VARIABLE`. */

@@ -71,6 +71,9 @@ const CASES = [
     'ssh',
     async (sshd: Sshd) => [...wrongKeys(sshd, 'ecdsa'), 'PubkeyAcceptedAlgorithms ssh-ed25519'],
   ],
+  ['an option that Cairn does not know', 'ssh', async () => ['ForwardAgent yes']],
+  ['a cipher that ssh2 has', 'ssh2', async () => ['Ciphers aes256-ctr', 'MACs hmac-sha2-512']],
+  ['a MAC that ssh2 lacks', 'ssh', async () => ['Ciphers aes256-ctr', 'MACs umac-128@openssh.com']],
   ['a certificate', 'ssh', async (sshd: Sshd) => [certifiedKey(sshd)]],
   [
     'a certificate in the agent',
@@ -143,3 +146,30 @@ test.skipIf(!hasSshd())('no key is offered if the client has turned keys off', a
   await expect(connectSsh2('there', options)).rejects.toThrow('authentication failed')
   expect(sshd.failedAttempts).toBe(0)
 })
+
+test.skipIf(!hasSshd())('a MAC that the client excludes is not used', async () => {
+  await using sshd = await Sshd.start(['ed25519'], () => ['Ciphers aes128-ctr', 'MACs hmac-sha1'])
+  sshd.setKnownHosts(sshd.lineOf('ed25519'))
+  const configFile = sshd.configFile(['MACs hmac-sha2-512-etm@openssh.com'])
+  const options = { promptSecret, keys: new KeyFiles(promptSecret), configFile }
+  await expect(connectSsh2('there', options)).rejects.toThrow('no matching')
+})
+
+test.skipIf(!hasSshd())(
+  'an open master is used and left open, despite a RemoteCommand',
+  async () => {
+    await using sshd = await startSshd()
+    const configFile = sshd.configFile([`ControlPath ${sshd.path('master')}`, 'RemoteCommand tmux'])
+    const master = spawn('ssh', ['-F', configFile, '-oRemoteCommand=none', '-MN', 'there'])
+    onTestFinished(() => void master.kill())
+    await eventually(() => expect(existsSync(sshd.path('master'))).toBe(true))
+    rmSync(sshd.path('authorized_keys'))
+
+    const options = { promptSecret, keys: new KeyFiles(promptSecret), configFile }
+    await expect(connectSsh2('there', options)).rejects.toThrow(NeedsOpenSsh)
+    for (let i = 0; i < 2; i++) {
+      using remote = await connectOpenSsh('there', configFile, false)
+      expect(await remote.run('echo hello')).toMatchObject({ stdout: 'hello\n' })
+    }
+  },
+)

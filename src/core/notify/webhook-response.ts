@@ -19,14 +19,25 @@ export interface WebhookResponse {
 interface ResultCode {
   /** Names of the JSON field that holds the code: the current name first, then older names. */
   readonly fields: readonly string[]
-  /** Codes that do not depend on the message: busy, rate limited, or a wrong key or signature. */
-  readonly endpointErrors: readonly number[]
+  /**
+   * The codes for a message that is too long, is malformed, or has a forbidden text or link. After
+   * any other code, such as that of a wrong token, the queue is kept.
+   */
+  readonly messageErrors: readonly number[]
+}
+
+const DINGTALK_ERRORS = [40_035, 101_002, 430_101, 430_102, 430_103, 430_104, 460_101]
+const WECOM_ERRORS = [40_058, 44_004, 45_002]
+/** DingTalk or WeCom behind a relay. Other programs use `code`, and 200, for success. */
+const RELAYED: ResultCode = {
+  fields: ['errcode'],
+  messageErrors: [...DINGTALK_ERRORS, ...WECOM_ERRORS],
 }
 
 const CODES: Readonly<Partial<Record<TemplateName, ResultCode>>> = {
-  dingtalk: { fields: ['errcode'], endpointErrors: [-1, 90_030, 130_101, 410_100] },
-  feishu: { fields: ['code', 'StatusCode'], endpointErrors: [11_232, 19_021] },
-  wecom: { fields: ['errcode'], endpointErrors: [-1, 45_009, 93_000] },
+  dingtalk: { fields: ['errcode'], messageErrors: DINGTALK_ERRORS },
+  feishu: { fields: ['code', 'StatusCode'], messageErrors: [19_002, 19_024, 19_036] },
+  wecom: { fields: ['errcode'], messageErrors: WECOM_ERRORS },
 }
 
 interface Failure {
@@ -125,21 +136,21 @@ function findFailure(
   const body = asObject(parseJson(text))
   const codes = CODES[requiredTemplate(url) ?? template]
   if (!isSuccessStatus(status)) {
-    const isRejection = MESSAGE_ERROR_STATUSES.has(status) && !isEndpointError(body, codes)
+    const hasCode = codes?.fields.some((field) => typeof body[field] === 'number') === true
+    const isRejection = hasCode ? isMessageError(body, codes) : MESSAGE_ERROR_STATUSES.has(status)
     return { reason: `status ${status}`, isRejection }
   }
   if (codes === undefined) {
-    // DingTalk or WeCom behind a relay. Other programs use `code`, and 200, for success.
     const { errcode, errmsg } = body
     const isError = typeof errcode === 'number' && errcode !== 0 && !isSuccessStatus(errcode)
     if (!isError || typeof errmsg !== 'string') return undefined
-    return { reason: `errcode ${errcode}`, isRejection: true }
+    return { reason: `errcode ${errcode}`, isRejection: isMessageError(body, RELAYED) }
   }
   for (const field of codes.fields) {
     const code = body[field]
     if (code === 0) return undefined
     if (typeof code === 'number') {
-      return { reason: `${field} ${code}`, isRejection: !isEndpointError(body, codes) }
+      return { reason: `${field} ${code}`, isRejection: isMessageError(body, codes) }
     }
   }
   return {
@@ -148,12 +159,11 @@ function findFailure(
   }
 }
 
-function isEndpointError(body: JsonObject, codes: ResultCode | undefined): boolean {
-  if (codes === undefined) return false
+function isMessageError(body: JsonObject, codes: ResultCode): boolean {
   // Feishu has this code both for its rate limit and for a malformed message.
-  if (body['code'] === 9_499) return /too many request/i.test(asString(body['msg']))
+  if (body['code'] === 9_499) return !/too many request/i.test(asString(body['msg']))
   // DingTalk has this code for all its security settings. Only a missing keyword concerns the
   // message.
-  if (body['errcode'] === 310_000) return !/keyword|关键词/i.test(asString(body['errmsg']))
-  return codes.fields.some((field) => codes.endpointErrors.includes(Number(body[field])))
+  if (body['errcode'] === 310_000) return /keyword|关键词/i.test(asString(body['errmsg']))
+  return codes.fields.some((field) => codes.messageErrors.includes(Number(body[field])))
 }

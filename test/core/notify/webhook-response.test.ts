@@ -43,6 +43,7 @@ test.each([
   [400, '', true],
   [200, '{"errcode":430101}', true],
   [200, '{"errcode":130101}', false],
+  [200, '{"errcode":300005,"errmsg":"token is not exist"}', false],
   [200, '{"errcode":310000,"errmsg":"sign not match"}', false],
   [200, '{"errcode":310000,"errmsg":"keywords not in content"}', true],
   [200, '<html>blocked</html>', false],

@@ -23,7 +23,7 @@ export const REASON_TEXT: Readonly<Record<InstanceReason, string>> = {
   silent: 'heartbeats have stopped',
   check_failed: 'health checks are failing',
   unhealthy: 'marked unhealthy through the API',
-  disabled: 'drained or disabled by an operator',
+  disabled: 'disabled by its application or by an operator',
   weight_zero: 'weight is 0',
   drained: 'drained by an operator',
   no_address: 'the host is not an IP address and cannot be returned as a CNAME',

@@ -38,6 +38,8 @@ export interface ServiceFiles {
   readonly emptyFiles: readonly string[]
 }
 
+const OTHER_FORMAT = /\.(?:ya?ml|json|hcl)$/i
+const TOML_ONLY = 'service files must be in TOML, not in YAML, JSON or HCL'
 export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
 
 const FILE_MEBIBYTES_MAX = 64
@@ -56,7 +58,7 @@ export async function readServiceFiles(
   const errors: SettingsError[] = []
   const files = findFiles(paths, errors)
   if (files.length === 0 && errors.length === 0) {
-    errors.push({ where: paths.join(', '), what: 'no .toml files' })
+    errors.push({ where: paths.join(', '), what: `no .toml files; ${TOML_ONLY}` })
   }
   let localAddress: Promise<string> | undefined
   const services = new Map<string, FileService>()
@@ -65,7 +67,7 @@ export async function readServiceFiles(
     const text = readText(path, FILE_MEBIBYTES_MAX)
     const toml = typeof text === 'string' ? parseToml(path, text, 'data') : text
     if ('what' in toml) {
-      errors.push(toml)
+      errors.push(OTHER_FORMAT.test(path) ? { where: path, what: TOML_ONLY } : toml)
       continue
     }
     if (toml.tables['service'] === undefined) emptyFiles.push(path)

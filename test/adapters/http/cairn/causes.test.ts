@@ -41,7 +41,7 @@ test.each([
   ],
   [
     'disabled',
-    'drained or disabled by an operator',
+    'disabled by its application or by an operator',
     PERSISTENT,
     put({ ...PERSISTENT, enabled: false }, 'updated'),
   ],

@@ -204,3 +204,14 @@ test('only wildcard addresses, ranges and short host names get a warning', () =>
   const hosts = [...doubtful, '', '10.0.0.0', '::1', '10-0-0-1.example']
   expect(hosts.filter((host) => addressWarning(host) !== undefined)).toEqual(doubtful)
 })
+
+test.each([
+  ['web.yaml', 'service:\n  web: {}\n'],
+  ['web.json', '{"service": {"name": "web"}}'],
+  ['web.hcl', 'service {\n  name = "web"\n}\n'],
+])('%s gets the advice to use TOML', async (name, text) => {
+  const directory = writeFiles({ [name]: text })
+  for (const path of [directory, join(directory, name)]) {
+    expect((await read({}, path)).errors).toEqual([expect.stringContaining('must be in TOML')])
+  }
+})

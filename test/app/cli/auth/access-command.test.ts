@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { callRoute } from '../../../../src/app/remote/api-client.ts'
 import { describePlainClients } from '../../../../src/app/cli/auth/auth-mode.ts'
 import { runAccessCommand } from '../../../../src/app/cli/auth/commands.ts'
 import { ACCESS_COMMAND_NAMES, parseAccessCommand } from '../../../../src/app/cli/auth/usage.ts'
@@ -218,6 +219,21 @@ test('granting a mistyped role suggests the intended one', async () => {
     'warning: the role raeder@prod has no permissions, did you mean reader@prod?\n' +
       'granted role raeder@prod to shop\n',
   )
+})
+
+test('a denial names the namespaces of the key, or the permission for records', async () => {
+  await cairn('user add ann', { 'without-password': 'true' })
+  await cairn('role grant ann client@dev')
+  await register('dev')
+  const key = (await cairn('key add ann')).trim()
+  await cairn('auth enable')
+  const withKey = `http://:${key}@${new URL(url).host}`
+  const drain = { namespaceId: 'public', serviceName: 'web', ip: '10.0.0.1', port: '80' }
+  await expect(callRoute(withKey, 'POST /instance/drain', drain)).rejects.toThrow(
+    'in namespace public. The key may write in dev,',
+  )
+  const record = { name: 'a.corp.example', type: 'A', value: '10.0.0.1' }
+  await expect(callRoute(withKey, 'POST /record', record)).rejects.toThrow("'record/*.DOMAIN' rw")
 })
 
 test('errors for a key without permission include advice', async () => {

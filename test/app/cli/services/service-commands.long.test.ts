@@ -325,6 +325,10 @@ test('history shows changes and the DNS answer at a given time', async () => {
     instances: [{ host: '10.0.0.7', in: false, reason: 'drained' }],
     changes: [{ what: 'draining' }],
   })
+  const justBefore = new Date(fixture.clock.wall() - 30_000).toISOString()
+  await cairn('instance undrain orders 10.0.0.7:8080')
+  const earlier = await cairn('history orders', { at: justBefore })
+  expect(earlier).toMatch(/\nChanges in the next minute:\nTIME.*\n.* undrained /)
 })
 
 const PERSISTENT = { persistent: 'true' }

@@ -1,7 +1,12 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
+import ssh2, {
+  type AlgorithmList,
+  type AnyAuthMethod,
+  type Client,
+  type ServerHostKeyAlgorithm,
+} from 'ssh2'
 import { CairnError, hasCode, systemErrorCode, invalid, errorMessage } from '../../kernel/errors.ts'
 import {
   findKnownKeys,
@@ -267,8 +272,9 @@ function algorithmsFor(
 }
 
 /** Makes ssh2 offer only those of its default algorithms that are allowed. */
-function limitTo(allowed: readonly string[]): Record<'append' | 'prepend' | 'remove', RegExp[]> {
+function limitTo(allowed: readonly string[]): AlgorithmList<never> {
   const others = new RegExp(`^(?!(?:${allowed.map((name) => RegExp.escape(name)).join('|')})$)`)
+  // @ts-expect-error ssh2 documents regular expressions here, but its types omit them.
   return { append: [], prepend: [], remove: [others] }
 }
 

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
-import { connect, createServer, type IncomingHttpHeaders } from 'node:http2'
+import { connect, createServer, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
@@ -51,7 +51,7 @@ function startCairn(url: string): Promise<TestServer> {
 /** Returns the URL of a proxy that denies the call Status, as etcd 3.6.11 does. */
 async function denyStatus(etcd: EtcdProcess): Promise<string> {
   const session = connect(etcd.url).on('error', ignore)
-  const proxy = createServer().on('stream', (client, headers) => {
+  const proxy = createServer().on('stream', (client: ServerHttp2Stream, headers) => {
     client.on('error', ignore)
     if (headers[':path'] === '/etcdserverpb.Maintenance/Status') {
       const denial = { 'grpc-status': 7, 'grpc-message': 'etcdserver: permission denied' }

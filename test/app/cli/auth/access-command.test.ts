@@ -227,6 +227,7 @@ test('a denial names the namespaces of the key, or the permission for records', 
   await register('dev')
   const key = (await cairn('key add ann')).trim()
   await cairn('auth enable')
+  await register('dev', { accessToken: key })
   const withKey = `http://:${key}@${new URL(url).host}`
   const drain = { namespaceId: 'public', serviceName: 'web', ip: '10.0.0.1', port: '80' }
   await expect(callRoute(withKey, 'POST /instance/drain', drain)).rejects.toThrow(

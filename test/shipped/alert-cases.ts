@@ -227,7 +227,6 @@ const CLUSTER: readonly AlertCase[] = [
   ...(
     [
       ['CairnEtcdDataLost', 'data_lost', 'etcd has lost the data of the cluster in job cairn.'],
-      ['CairnEtcdRefuses', 'etcd_refuses', 'etcd refuses the user of Cairn in job cairn.'],
       ['CairnEtcdFull', 'etcd_full', 'etcd is full in job cairn.'],
     ] as const
   ).map(([alert, code, text]) => ({

@@ -34,7 +34,7 @@ export function formatBackupName(id: string, at: Date, isEmpty: boolean): string
 
 /** Lists this server's files, newest first. No other file is ever counted, served or deleted. */
 export async function listOwnFiles(place: BackupPlace): Promise<readonly BackupName[]> {
-  const names = await readdir(place.path).catch(() => [])
+  const names = await readdir(place.path).catch((): string[] => [])
   return names
     .toSorted()
     .toReversed()

@@ -162,7 +162,7 @@ test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the h
   const held = "require('node:net').createServer().listen(53, '10.98.0.1')"
   const setUp = `
     ip link add idle type veth peer name idle-peer; ip addr add 10.98.0.1/24 dev idle
-    ip route add local 192.0.2.5 dev lo; ip route add local 100.64.0.128/25 dev lo
+    ip route add local 192.0.2.5 dev lo; ip route add local 198.51.100.128/25 dev lo
     setpriv --pdeathsig=KILL ${process.execPath} -e "${held}" &
     until ss -Hltn | grep -q 10.98.0.1; do sleep 0.1; done
   `
@@ -173,24 +173,25 @@ test.skipIf(!canUnshare)('on port 53, listeners, forwarding and ns1 follow the h
   const awaitAnswer = (pattern: RegExp): Promise<void> =>
     eventually(() => {
       server.signal('SIGHUP')
-      expect(ask('100.64.0.200')).toMatch(pattern)
+      expect(ask('198.51.100.200')).toMatch(pattern)
     })
   expect(await server.logged('dns_address_not_bound')).toMatchObject({ address: '10.98.0.1' })
   // That name server remains an upstream server.
   expect(server.log.filter(({ how }) => how === 'is_own')).toEqual([])
   // A local route is no attached network, so it neither opens forwarding nor makes a client nearby.
-  expect(ask('100.64.0.200')).toMatch(/rd;.*ANSWER: 2/)
-  expect(ask('192.0.2.5')).toContain('REFUSED')
+  expect(ask('198.51.100.200')).toMatch(/REFUSED[^]*rd;/)
+  expect(ask('10.98.0.1')).toMatch(/ANSWER: 2/)
 
-  host.inside(`ip link add vpn type veth peer name vpn-peer; ip addr add 100.64.0.1/24 dev vpn
+  host.inside(`ip link add vpn type veth peer name vpn-peer; ip addr add 198.51.100.1/24 dev vpn
     ip link set vpn up; ip link set vpn-peer up`)
-  await awaitAnswer(/rd ra;.*ANSWER: 3[^]*A\s100\.64\.0\.1\n/)
+  await awaitAnswer(/rd ra;.*ANSWER: 3[^]*A\s198\.51\.100\.1\n/)
   // The further address shows that the server has looked after the carrier was lost.
   host.inside(`ip link set vpn-peer down; until ip link show vpn | grep -q NO-CARRIER; do :; done
     ip addr add 10.99.0.8/32 dev lo`)
   await awaitAnswer(/rd ra;.*ANSWER: 4/)
   host.inside('ip link del vpn')
-  await awaitAnswer(/rd;.*ANSWER: 3/)
+  await awaitAnswer(/REFUSED[^]*rd;/)
+  expect(ask('10.98.0.1')).toMatch(/ANSWER: 3/)
 })
 
 test.skipIf(!canUnshare)('the port of a neighbour is neither shared nor taken later', async () => {

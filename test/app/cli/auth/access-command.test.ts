@@ -224,16 +224,16 @@ test('granting a mistyped role suggests the intended one', async () => {
 test('a denial names the namespaces of the key, or the permission for records', async () => {
   await cairn('user add ann', { 'without-password': 'true' })
   await cairn('role grant ann client@dev')
-  await register('dev')
   const key = (await cairn('key add ann')).trim()
   await cairn('auth enable')
+  await register('dev', { accessToken: key })
   await register('dev', { accessToken: key })
   const withKey = `http://:${key}@${new URL(url).host}`
   const drain = { namespaceId: 'public', serviceName: 'web', ip: '10.0.0.1', port: '80' }
   await expect(callRoute(withKey, 'POST /instance/drain', drain)).rejects.toThrow(
     'in namespace public. The key may write in dev,',
   )
-  const record = { name: 'a.corp.example', type: 'A', value: '10.0.0.1' }
+  const record = { name: 'a.corp.example', type: 'A', values: '["10.0.0.1"]' }
   await expect(callRoute(withKey, 'POST /record', record)).rejects.toThrow("'record/*.DOMAIN' rw")
 })
 

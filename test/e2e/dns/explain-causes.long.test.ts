@@ -24,7 +24,7 @@ ns A 10.0.0.53
 
 /** The settings of the judged server. Each other server lifts the restriction that it names. */
 function flagsOf(upstream: string, lifted?: 'view' | 'recursion' | 'forwarders' | 'special') {
-  const rules = ['example', ...(lifted === 'special' ? ['local'] : [])]
+  const rules = ['example', ...(lifted === 'special' ? ['onion'] : [])]
   return [
     '--dns.ttl=0s',
     `--dns.forward-zones=${rules.map((domain) => `${domain}=${upstream}`).join()}`,
@@ -96,9 +96,16 @@ function drawName(pick: <Item>(items: readonly Item[]) => Item, id: string, dept
     () => stored(`${id}.loose.org`, 'A', '10.0.0.3'),
     () => ({ ...stored(`*.${id}.corp.lan`, 'A', '10.0.0.4'), name: `x.${id}.corp.lan` }),
     () => ({ ...stored(`below.${id}.corp.lan`, 'A', '10.0.0.5'), name: `${id}.corp.lan` }),
-    ...['corp.lan', 'file.lan', 'wild.file.lan', 'example', 'no.where.example', 'org', 'local'].map(
-      (domain) => () => bare(`${id}.${domain}`),
-    ),
+    ...[
+      'corp.lan',
+      'file.lan',
+      'wild.file.lan',
+      'example',
+      'no.where.example',
+      'org',
+      'local',
+      'onion',
+    ].map((domain) => () => bare(`${id}.${domain}`)),
   ]
   const next = (): Drawn => drawName(pick, `${id}x`, depth + 1)
   const aliases = [
@@ -142,6 +149,7 @@ test('an explanation agrees with DNS, and the answer changes without its cause',
   }
   const server = await start()
   const withoutView = await start('view')
+  const withForwarders = await start('forwarders')
   const withRecords = await start(
     undefined,
     `${ZONE_FILE}* AAAA fd00::9\n* A 10.0.0.9\n*.wild AAAA fd00::9\n`,
@@ -150,7 +158,8 @@ test('an explanation agrees with DNS, and the answer changes without its cause',
     hidden_by_view: withoutView,
     no_service_in_view: withoutView,
     recursion_refused: await start('recursion'),
-    no_forwarders: await start('forwarders'),
+    no_forwarders: withForwarders,
+    site_domain: withForwarders,
     special_use: await start('special'),
   }
   const rng = new SeededRng(SEED)
@@ -198,7 +207,9 @@ test('an explanation agrees with DNS, and the answer changes without its cause',
   expect(faults.slice(0, 10)).toEqual([])
   const ofBoth = 'no_service hidden_by_view no_record other_types no_forwarders recursion_refused'
   const expected = ofBoth.split(' ').flatMap((code) => [code, `${code} of a target`])
-  expect([...seen]).toEqual(expect.arrayContaining([...expected, 'alias_loop', 'special_use']))
+  expect([...seen]).toEqual(
+    expect.arrayContaining([...expected, 'alias_loop', 'special_use', 'site_domain']),
+  )
 }, 300_000)
 
 test('without forwarding, the verdict for an outside name is that of DNS', async () => {

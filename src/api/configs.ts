@@ -203,3 +203,12 @@ export interface ConfigVersionResponse extends ConfigVersion {
   readonly content: string
   readonly encryptedDataKey: string | undefined
 }
+
+export interface ArchiveCheckResponse {
+  /** The configs that cannot be published, in the order of the archive. */
+  readonly invalid: readonly {
+    readonly group: string
+    readonly dataId: string
+    readonly reason: string
+  }[]
+}

@@ -102,7 +102,7 @@ export interface RecordImportResponse extends RecordChangeResponse {
   readonly format: 'hosts' | 'dnsmasq' | 'zone'
   /** Lines with a loopback, link-local, multicast or unspecified address, or dnsmasq's settings. */
   readonly skippedLines: number
-  /** The number of sets that stay as somebody has edited them in Cairn. `notes` names them. */
+  /** The number of sets that stay as somebody has edited or deleted them. `notes` names them. */
   readonly keptEdits: number
   readonly notes: readonly string[]
 }

@@ -107,6 +107,7 @@ export interface ApiResponses {
   'PUT /config/details': EmptyResponse
   'GET /config/versions': configs.ConfigVersions
   'GET /config/version': configs.ConfigVersionResponse
+  'POST /configs/check-archive': configs.ArchiveCheckResponse
   'POST /configs/unpack': configs.UnpackResponse
   'PUT /namespace/alias': admin.NamespaceAliasResponse
   'PUT /namespace/strict': { namespace: string; strict: boolean }

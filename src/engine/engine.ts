@@ -17,6 +17,7 @@ import { Drains } from './drains/drains.ts'
 import type { RegistryChange } from '../core/registry/changes.ts'
 import { HttpRegistrations } from './naming/http-registrations.ts'
 import { ClientConnections } from './naming/connections.ts'
+import { DeletionMarks } from '../core/store/deletion-marks.ts'
 import { ConfigImportExport } from './config/import-export.ts'
 import { ConfigHistory, type ConfigHistoryLimits } from './config/history.ts'
 import type { ConfigLimits } from './config/quota.ts'
@@ -157,6 +158,8 @@ export function createEngine(
   const audit = new Audit({ ...ports, durable })
   durable.addConsumer(audit)
   durable.addConsumer(audit.revocations)
+  const deletionMarks = new DeletionMarks()
+  durable.addConsumer(deletionMarks)
   const guard = new Guard({ durable, clock })
   const { features } = ports
   const featureGate = features && new FeatureGate({ clock, durable, features })
@@ -276,6 +279,7 @@ export function createEngine(
   const primaries = new PrimaryRecords({ ...ports, registry, durable, audit })
   const naming: Naming = new Naming({
     audit,
+    deletionMarks,
     primaries,
     clock,
     registry,
@@ -343,6 +347,7 @@ export function createEngine(
       ...auth,
       registry,
       durable,
+      deletionMarks,
       guard,
       stalls,
       naming,
@@ -417,7 +422,7 @@ export function createEngine(
     for (const component of components) component?.[Symbol.dispose]()
   }
 
-  const definitions = new Definitions({ registry, durable, audit, builder, collisions, primaries })
+  const definitions = new Definitions({ registry, durable, audit, deletionMarks, builder, collisions, primaries })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
   const returnChecks = new ReturnChecks({ registry, trials, health, clock })
   const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }

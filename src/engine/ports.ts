@@ -235,6 +235,7 @@ export type SyntaxErrorCode =
   | 'escape'
   | 'slash'
   | 'anchor'
+  | 'tag'
   | 'twice'
   | 'character'
   | 'mark'

@@ -36,6 +36,8 @@ const TIMEOUT_MS = 5_000
 const PAGE_TIMEOUT_MS = 15_000
 /** HTTP statuses meaning that the server does not have a route. */
 const NOT_FOUND_STATUSES = [404, 410]
+/** Nacos reports a service that does not exist with this HTTP status and this result code. */
+const NO_SERVICE = { status: 400, code: 21008 }
 const STATE_PATH = '/v1/console/server/state'
 
 interface ServerState {
@@ -125,7 +127,14 @@ export class RemoteNacos implements Disposable {
     const deps = { settings: this.#settings, access: this.#access, clock: this.#runtime }
     const http = this.#protocols.requests(server, deps)
     const { status, text } = await new RequestTimeout(this.#runtime, PAGE_TIMEOUT_MS)
-      .run((signal) => http.request(request, signal, NOT_FOUND_STATUSES))
+      .run(async (signal) => {
+        const response = await http.request(request, signal, [...NOT_FOUND_STATUSES, NO_SERVICE.status])
+        const isRefusal =
+          response.status === NO_SERVICE.status &&
+          asObject<{ code: number }>(parseJson(response.text)).code !== NO_SERVICE.code
+        if (isRefusal) throw responseError(server, response)
+        return response
+      })
       .catch((error: unknown) => {
         this.#servers.recordRead(server, path, isDenied(error))
         const target = { host: server.host, isTls: this.#settings.httpTls !== undefined }

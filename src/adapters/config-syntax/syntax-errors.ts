@@ -1,7 +1,7 @@
 import { parseXml, XmlError } from '@rgrove/parse-xml'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { isAlias, isMap, isNode, isScalar, Lexer, parseAllDocuments, visit } from 'yaml'
-import type { Document } from 'yaml'
+import type { Document, Scalar } from 'yaml'
 import type { ContentSyntaxError, SyntaxErrorCode } from '../../engine/ports.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { joinContinuationLines } from './yaml-continuations.ts'
@@ -23,6 +23,7 @@ const SYNTAX_MESSAGES: Readonly<Record<SyntaxErrorCode, string>> = {
   escape: 'invalid escape sequence: write a literal backslash as two backslashes',
   slash: 'write / without a backslash',
   anchor: 'unknown anchor: a string that starts with * must be quoted',
+  tag: 'unknown tag: a string that starts with ! must be quoted',
   twice: 'duplicate key',
   character: 'YAML does not allow this character',
   mark: 'save the file without a byte order mark',
@@ -138,8 +139,8 @@ function findYamlError(
 const UNPRINTABLE = /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/u
 
 /**
- * Finds errors that are visible only in the parsed nodes: unknown anchors, duplicate keys and
- * escaped slashes.
+ * Finds errors that are visible only in the parsed nodes: unknown anchors, duplicate keys,
+ * escaped slashes, and strings that are read as tags.
  */
 function findNodeError(text: string, document: Document): LocatedSyntaxError | undefined {
   const anchors = new Set<string>()
@@ -152,6 +153,8 @@ function findNodeError(text: string, document: Document): LocatedSyntaxError | u
     } else if (isMap(node)) {
       const duplicateAt = findDuplicateKey(node.items)
       if (duplicateAt !== undefined) problem = [duplicateAt, 'twice']
+    } else if (isScalar(node) && isTagWithoutValue(node)) {
+      problem = [Math.max(0, text.lastIndexOf(node.tag ?? '!', start)), 'tag']
     } else if (isScalar(node) && node.type === 'QUOTE_DOUBLE') {
       const at = findEscape(text.slice(start, end), '\\/')
       if (at >= 0) problem = [start + at, 'slash']
@@ -160,6 +163,14 @@ function findNodeError(text: string, document: Document): LocatedSyntaxError | u
     return problem === undefined ? undefined : visit.BREAK
   })
   return problem
+}
+
+/**
+ * Returns true for `password: !Secret123`, which is an empty value with an application's own tag.
+ * Such a tag before a value, as in `!Ref name`, is probably meant, and so is a standard tag.
+ */
+function isTagWithoutValue({ tag, type, source }: Scalar): boolean {
+  return tag !== undefined && /^!./.test(tag) && type === 'PLAIN' && source === ''
 }
 
 /** The marker that the YAML lexer emits before an unquoted scalar. */

@@ -51,7 +51,30 @@ export type OnOtherCharset = 'skip' | 'refuse'
 /** Policy for importing or cloning a config that already exists. */
 export type OnExisting = 'abort' | 'skip' | 'overwrite'
 
+/** What Cairn's commands add to an import. Nacos' console sends neither. */
+export interface ImportChecks {
+  /** A syntax error must not replace valid content, even if the namespace is not strict. */
+  readonly keepsValid?: boolean
+  /** Imports the other configs if some are invalid. Otherwise nothing is imported. */
+  readonly skipsInvalid?: boolean
+}
+
+/** A config of an import that could not be published by itself either. */
+export interface InvalidConfig extends Pick<ExportedConfig, 'group' | 'dataId'> {
+  readonly reason: string
+}
+
+/** Names each invalid config on a line, and says that the import was refused. */
+export function describeRefusal(
+  invalid: readonly Readonly<Record<keyof InvalidConfig, string>>[],
+): string {
+  const lines = invalid.map(({ group, dataId, reason }) => `${group}/${dataId}: ${reason}`)
+  return [...lines, 'nothing was imported'].join('\n')
+}
+
 export interface ConfigImportResult {
+  /** The configs that were left out on request, because they are invalid. */
+  readonly invalid: readonly InvalidConfig[]
   readonly published: number
   /** Under the `abort` policy, the first config that already existed. */
   readonly failed: readonly ExportedConfig[]

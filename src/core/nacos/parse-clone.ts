@@ -48,7 +48,7 @@ export function parseCloneSpecs(text: string): readonly ConfigCloneSpec[] {
  * Encodes Nacos' response to an import or clone. `others` are archive entries that are not configs.
  */
 export function importResultJson(
-  { published, failed, skipped }: ConfigImportResult,
+  { published, failed, skipped, invalid }: ConfigImportResult,
   others: readonly string[],
 ): string {
   return JSON.stringify({
@@ -56,6 +56,7 @@ export function importResultJson(
     skipCount: skipped.length,
     ...(failed.length === 0 ? {} : { failData: failed.map(nameOf) }),
     ...(skipped.length === 0 ? {} : { skipData: skipped.map(nameOf) }),
+    ...(invalid.length === 0 ? {} : { invalidData: invalid }),
     ...(others.length === 0
       ? {}
       : {

@@ -10,6 +10,8 @@ import type { ContentChecks, ContentSyntaxError, Telemetry } from '../ports.ts'
 /** Config types whose syntax can be checked, named as in Nacos. */
 const TYPES = new Set(['json', 'yaml', 'toml', 'xml', 'properties'])
 
+type TypedText = Pick<ConfigPublication, 'type' | 'content'>
+
 export interface ContentValidatorDeps {
   /** The syntax checker. If undefined, contents are not validated. */
   readonly checks: ContentChecks | undefined
@@ -55,8 +57,7 @@ export class ContentValidator {
   validate(ref: ConfigRef, publication: ConfigPublication): Promise<void> | undefined {
     const { checks, namespaces } = this.#deps
     const { isStrict } = namespaces.rulesOf(ref.namespace)
-    // Infer a missing type from the name, such as JSON for `app.json`.
-    const type = TYPES.has(publication.type) ? publication.type : typeFromExtension(ref.dataId)
+    const type = syntaxOf(ref, publication)
     const isEncrypted = (publication.encryptedDataKey ?? '') !== ''
     if (checks === undefined || !TYPES.has(type) || isEncrypted) return undefined
     const result = this.#findError(checks, ref, { ...publication, type })
@@ -64,6 +65,27 @@ export class ContentValidator {
     return result.then((error) => {
       if (error !== undefined) throw error
     })
+  }
+
+  /** Throws what `validate` would reject, but starts no check whose result nobody waits for. */
+  async checkStrict(ref: ConfigRef, publication: ConfigPublication): Promise<void> {
+    if (this.#deps.namespaces.rulesOf(ref.namespace).isStrict) await this.validate(ref, publication)
+  }
+
+  /**
+   * Throws if a text with a syntax error would replace one without, which is the rule of `cairn
+   * config set`. A text that cannot be checked is not known to be wrong, and passes.
+   */
+  async checkReplacement(ref: ConfigRef, before: TypedText, after: TypedText): Promise<void> {
+    const { checks } = this.#deps
+    const formerType = syntaxOf(ref, before)
+    // An archive without metadata has no types, but the applications still parse the config.
+    const type = TYPES.has(syntaxOf(ref, after)) ? syntaxOf(ref, after) : formerType
+    if (checks === undefined || !TYPES.has(formerType)) return
+    const outcome = await checks.check(type, after.content)
+    if (typeof outcome === 'string') return
+    if ((await checks.check(formerType, before.content)) !== 'good') return
+    throw new CairnError('invalid_argument', `${describeError(type, outcome)}; the published content is valid`)
   }
 
   async #findError(
@@ -80,10 +102,18 @@ export class ContentValidator {
         `of namespace ${ref.namespace}`
       return new CairnError('too_large', message)
     }
-    const { line, column, reason } = outcome
+    const { line, column } = outcome
     // The reason is not logged, because it may quote secrets.
     this.#deps.telemetry.event('warn', 'config_content_faulty', { ...ref, type, line, column })
-    const message = `the content is not valid ${type}: ${reason} (line ${line}, column ${column})`
-    return new CairnError('invalid_argument', message)
+    return new CairnError('invalid_argument', describeError(type, outcome))
   }
+}
+
+/** Infers a missing type from the name, such as JSON for `app.json`. */
+function syntaxOf({ dataId }: ConfigRef, { type }: TypedText): string {
+  return TYPES.has(type) ? type : typeFromExtension(dataId)
+}
+
+function describeError(type: string, { line, column, reason }: ContentSyntaxError): string {
+  return `the content is not valid ${type}: ${reason} (line ${line}, column ${column})`
 }

@@ -3,7 +3,10 @@ import type { VersionId } from '../../core/config/ids.ts'
 import {
   ARCHIVE_BYTES_MAX,
   ARCHIVE_CONFIGS_MAX,
+  describeRefusal,
   toExportedConfig,
+  type ImportChecks,
+  type InvalidConfig,
   type ConfigImportResult,
   type ConfigCloneSpec,
   type OnExisting,
@@ -11,7 +14,7 @@ import {
 } from '../../core/config/exported-config.ts'
 import { ALL_CONFIGS, type ConfigCriteria } from '../../core/config/search.ts'
 import { FORMAL, type Config, type ExtraDetails } from '../../core/config/state.ts'
-import { CairnError, ignore, invalid } from '../../kernel/errors.ts'
+import { CairnError, ignore, invalid, type ErrorCode } from '../../kernel/errors.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import { mayReadConfig } from '../auth/config-access.ts'
 import type { CopyConfigs, BrowseConfigs, WriteConfigs } from '../auth/actions.ts'
@@ -21,9 +24,20 @@ import type { Audit } from '../auth/audit.ts'
 
 /** Number of configs published concurrently, so that the store can batch the writes. */
 const BATCH_SIZE = 32
+/** The characters in a batch. The queue of syntax checks, which a strict namespace needs, is short. */
+const BATCH_LENGTH = 2 ** 19
+/** The errors that concern one config. Any other, such as a failing store, ends the import. */
+const REJECTIONS: ReadonlySet<ErrorCode> = new Set(['invalid_argument', 'too_large', 'conflict'])
 
 /** A clone keeps the attributes that an archive lacks. */
 type ImportedConfig = ExportedConfig & { readonly extra?: ExtraDetails }
+
+interface SortedConfigs {
+  readonly valid: ImportedConfig[]
+  /** The valid configs that exist already, unless the import overwrites. */
+  readonly existing: Set<ImportedConfig>
+  readonly rejected: InvalidConfig[]
+}
 
 /** Exports and imports configs in bulk, and clones them between namespaces. */
 export class ConfigImportExport {
@@ -71,34 +85,72 @@ export class ConfigImportExport {
   }
 
   /**
-   * Publishes configs in order. The import is not atomic; configs published before a failure
-   * remain.
+   * Checks all configs by the rules of a single publication, and then publishes them in order. If
+   * some are invalid, the error names each, and nothing is written. The writes are not atomic: if
+   * the store fails, or another writer takes the remaining quota, the earlier configs remain.
    */
   async importConfigs(
     grant: Grant<WriteConfigs | CopyConfigs>,
     configs: readonly ImportedConfig[],
     onExisting: OnExisting,
     reportedUser: string,
+    { keepsValid = false, skipsInvalid = false }: ImportChecks = {},
   ): Promise<ConfigImportResult | 'no_namespace'> {
     await this.#configs.sync(grant)
     if (!this.#namespaces.has(grant.action.namespace)) return 'no_namespace'
     if (onExisting === 'overwrite') this.#checkEncryption(grant, configs)
+    const { valid, existing, rejected } = await this.#sort(grant, configs, onExisting, keepsValid)
+    if (rejected.length > 0 && !skipsInvalid)
+      throw invalid(describeRefusal(rejected), { reason: 'import_errors' })
+    const publish = async (config: ImportedConfig): Promise<'published' | 'stale'> =>
+      existing.has(config)
+        ? 'stale'
+        : this.#configs.publishIn(grant, config, publicationOf(config, onExisting), reportedUser)
     const skipped: ExportedConfig[] = []
-    const step = onExisting === 'abort' ? 1 : BATCH_SIZE
-    for (let at = 0; at < configs.length; at += step) {
-      const batch = configs.slice(at, at + step)
-      const outcomes = await Promise.all(
-        batch.map((config) =>
-          this.#configs.publishIn(grant, config, publicationOf(config, onExisting), reportedUser),
-        ),
-      )
-      const existing = batch.filter((_, n) => outcomes[n] === 'stale')
-      if (onExisting === 'abort' && existing.length > 0) {
-        return { published: at, failed: existing, skipped: configs.slice(at + 1) }
+    for (let at = 0; at < valid.length; ) {
+      const batch = takeBatch(valid.slice(at, at + (onExisting === 'abort' ? 1 : BATCH_SIZE)))
+      const outcomes = await Promise.all(batch.map(publish))
+      const stale = batch.filter((_, n) => outcomes[n] === 'stale')
+      if (onExisting === 'abort' && stale.length > 0) {
+        return { published: at, failed: stale, skipped: valid.slice(at + 1), invalid: rejected }
       }
-      skipped.push(...existing)
+      skipped.push(...stale)
+      at += batch.length
     }
-    return { published: configs.length - skipped.length, failed: [], skipped }
+    return { published: valid.length - skipped.length, failed: [], skipped, invalid: rejected }
+  }
+
+  /** Returns the configs for which an import that overwrites would be refused. Writes nothing. */
+  async findInvalid(
+    grant: Grant<WriteConfigs>,
+    configs: readonly ExportedConfig[],
+    keepsValid: boolean,
+  ): Promise<readonly InvalidConfig[]> {
+    await this.#configs.sync(grant)
+    return (await this.#sort(grant, configs, 'overwrite', keepsValid)).rejected
+  }
+
+  /** Tries each publication. A config that the policy leaves alone is valid, whatever its text. */
+  async #sort(
+    grant: Grant<WriteConfigs | CopyConfigs>,
+    configs: readonly ImportedConfig[],
+    onExisting: OnExisting,
+    keepsValid: boolean,
+  ): Promise<SortedConfigs> {
+    const tryPublication = this.#configs.startTrial(grant, keepsValid)
+    const sorted: SortedConfigs = { valid: [], existing: new Set(), rejected: [] }
+    for (const config of configs) {
+      const { group, dataId } = config
+      try {
+        const outcome = await tryPublication({ group, dataId }, publicationOf(config, onExisting))
+        if (outcome === 'stale') sorted.existing.add(config)
+        sorted.valid.push(config)
+      } catch (error) {
+        if (!(error instanceof CairnError) || !REJECTIONS.has(error.code)) throw error
+        sorted.rejected.push({ group, dataId, reason: error.message })
+      }
+    }
+    return sorted
   }
 
   /** Throws if a config without a data key would replace an encrypted one. */
@@ -162,6 +214,12 @@ export class ConfigImportExport {
     const problem = `the configs total ${bytes} bytes, above the limit of ${ARCHIVE_BYTES_MAX}`
     throw new CairnError('too_large', `${problem}: select fewer configs`)
   }
+}
+
+/** Returns the first config, and as many of the following ones as fit into `BATCH_LENGTH`. */
+function takeBatch(configs: readonly ImportedConfig[]): readonly ImportedConfig[] {
+  let length = 0
+  return configs.filter(({ content }, n) => (length += content.length) <= BATCH_LENGTH || n === 0)
 }
 
 async function* toPortable(configs: AsyncIterable<ServedConfig>): AsyncGenerator<ExportedConfig> {

@@ -43,7 +43,7 @@ export class ConfigQuota {
   readonly #limits: QuotaLimits
   readonly #namespaces: Pick<Namespaces, 'rulesOf'>
   readonly #configs = new Map<NamespaceId, number>()
-  readonly #rejected = { size: 0, namespace: 0, configs: 0, bytes: 0, details: 0 }
+  #rejected = { size: 0, namespace: 0, configs: 0, bytes: 0, details: 0 }
   #count = 0
   #bytes = 0
   #detailsBytes = 0
@@ -70,6 +70,17 @@ export class ConfigQuota {
   /** The number of rejected publications, by the limit reached. */
   get refused(): Readonly<Record<Limit, number>> {
     return this.#rejected
+  }
+
+  /** Returns a copy with which a series of changes can be tried. Its rejections count here too. */
+  copyForTrial(): ConfigQuota {
+    const copy = new ConfigQuota(this.#limits, this.#namespaces)
+    for (const [namespace, count] of this.#configs) copy.#configs.set(namespace, count)
+    copy.#rejected = this.#rejected
+    copy.#count = this.#count
+    copy.#bytes = this.#bytes
+    copy.#detailsBytes = this.#detailsBytes
+    return copy
   }
 
   capacityOf(namespace: NamespaceId): Capacity {

@@ -108,6 +108,10 @@ type WriteGrant = Grant<WriteConfig | WriteConfigs | CopyConfigs | RemoveConfigs
 /** Runs inside a write, and throws if the config is not what the caller expects. */
 export type ConfigCheck = (current: Config | undefined) => void
 type PublishResult = MaybePromise<'published' | 'stale'>
+type PublicationTrial = (
+  name: Omit<ConfigRef, 'namespace'>,
+  publication: ConfigPublication,
+) => Promise<'accepted' | 'stale'>
 type RemoveResult = MaybePromise<'removed' | 'not_found'>
 
 /**
@@ -359,6 +363,36 @@ export class ConfigStore {
   ): Promise<'published' | 'stale'> {
     const ref = { ...name, namespace: grant.action.namespace }
     return this.#publish(grant, ref, publication, reportedUser)
+  }
+
+  /**
+   * Returns a function that judges a call of `publishIn` without writing. It throws what the
+   * publication would throw, if all that it has accepted before had been published. With
+   * `keepsValid`, it also refuses to replace valid content with a syntax error.
+   */
+  startTrial(grant: Grant<WriteConfigs | CopyConfigs>, keepsValid: boolean): PublicationTrial {
+    const { validator, sources } = this.#deps
+    const quota = this.#quota.copyForTrial()
+    return async (name, publication) => {
+      const ref = { ...name, namespace: grant.action.namespace }
+      const existing = this.#configs.get(configPath(ref))
+      const sums = { md5: md5(publication.content), bytes: utf8Length(publication.content) }
+      const version = this.#newVersion(grant.authorOf(''), existing, 0)
+      const step = publishRelease(existing, ref, publication, sums, version)
+      if (step === 'stale') return 'stale'
+      quota.checkLength(ref, sums.bytes)
+      await validator.checkStrict(ref, publication)
+      if (checkMirroredWrite(existing, sources, undefined, sums.md5)) return 'accepted'
+      const mayBreak = keepsValid && existing?.formal?.md5 !== sums.md5
+      const before = mayBreak ? await this.#readUncached(configPath(ref)) : undefined
+      if (before?.release.encryptedDataKey === '') {
+        const published = { type: before.release.type, content: before.content }
+        await validator.checkReplacement(ref, published, publication)
+      }
+      quota.check(existing, step.config)
+      quota.recordChange(ref.namespace, existing, step.config)
+      return 'accepted'
+    }
   }
 
   /** Returns true if publishing content without a data key would replace an encrypted config. */

@@ -1,5 +1,7 @@
 import type { RegistryChange } from '../../core/registry/changes.ts'
 import { isSameInstance } from '../../core/registry/instance.ts'
+import { instanceRecordKey } from '../../core/registry/storage-format.ts'
+import type { DeletionMarks, MarkChange } from '../../core/store/deletion-marks.ts'
 import { findService } from '../../core/registry/state.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
@@ -23,13 +25,14 @@ export interface AuditedWriteDeps {
   readonly registry: Registry
   readonly durable: StoreClient
   readonly audit: Pick<Audit, 'log'>
+  readonly deletionMarks: DeletionMarks
 }
 
 type AuditEvent = readonly [operation: string, subject: string, details?: LogFields]
 
 /** Stores the changes of a decision, and logs an audit event for each that a client has made. */
 export function writeAudited<Outcome>(
-  { registry, durable, audit }: AuditedWriteDeps,
+  { registry, durable, audit, deletionMarks }: AuditedWriteDeps,
   grant: Grant<WriteService>,
   decide: () => NamingDecision<Outcome>,
 ): MaybePromise<Outcome> {
@@ -37,7 +40,9 @@ export function writeAudited<Outcome>(
   const outcome = durable.write(grant, () => {
     const { changes = [], entries = [], ...rest } = decide()
     if (grant.address !== '') events = changes.flatMap((change) => describe(change, registry))
-    return { changes: [...registryEntriesOf(changes, durable), ...entries], ...rest }
+    const marks = changes.flatMap((change) => markOf(change, registry, grant.address === '') ?? [])
+    const stored = [...registryEntriesOf(changes, durable), ...entries]
+    return { changes: [...stored, ...deletionMarks.entriesFor(marks)], ...rest }
   })
   const log = (): void => {
     for (const [operation, subject, details] of events)
@@ -46,6 +51,21 @@ export function writeAudited<Outcome>(
   // The caller handles a rejection. An immediate outcome has stored nothing.
   if (outcome instanceof Promise) outcome.then(log).catch(ignore)
   return outcome
+}
+
+/**
+ * Returns what a later import must know of a change. An instance is marked when it loses the digest
+ * of its import, by a deletion or by a new registration, and an import that stores it ends the mark.
+ * `isInternal` is true for a bridge, whose deletions only follow the remote registry.
+ */
+function markOf(change: RegistryChange, registry: Registry, isInternal: boolean): MarkChange | undefined {
+  if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return undefined
+  const after = change.kind === 'instance_put' ? change.after : undefined
+  const key = change.kind === 'instance_put' ? change.after.key : change.key
+  const wasImported = registry.find(change.ref, key)?.importDigest !== undefined
+  const isImported = after?.importDigest !== undefined
+  if (wasImported === isImported || (wasImported && isInternal)) return undefined
+  return { subject: instanceRecordKey(change.ref, key), isDeleted: wasImported }
 }
 
 function describe(change: RegistryChange, registry: Registry): readonly AuditEvent[] {

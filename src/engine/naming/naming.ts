@@ -20,6 +20,7 @@ import {
   type RegistryService,
   type ServiceRef,
 } from '../../core/registry/state.ts'
+import { checkImport } from '../../core/registry/import-marks.ts'
 import { isUsable } from '../../core/registry/registration.ts'
 import { applyChanges, type ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -181,6 +182,8 @@ export class Naming {
         const service = this.#service(ref)
         const before = unlessImported(service?.instances.get(key))
         options.check?.(before !== undefined)
+        if (before === undefined && options.importMode !== undefined)
+          checkImport(options.importMode, this.#deps.deletionMarks.has(instanceRecordKey(ref, key)))
         const prior = keepsOverride
           ? before
           : before && this.#deps.builder.forgetOverride(ref, before)

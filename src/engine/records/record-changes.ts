@@ -1,6 +1,8 @@
 import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
+import { listEditMarks, listImportMarks, markSubjectOf } from '../../core/dns/stored/deleted-sets.ts'
+import type { DeletionMarks } from '../../core/store/deletion-marks.ts'
 import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
 import { listNotes, type ImportedFile } from '../../core/dns/stored/imported-file.ts'
 import { warnOfShortName, whyNoReverse, withHostDefaults } from '../../core/dns/stored/new-host.ts'
@@ -26,7 +28,7 @@ import { watchChange, type ChangeHints } from './change-hints.ts'
 import { describeSetChange, describeZoneChange, type DescribedChange } from './described-change.ts'
 import type { RecordLock } from './record-lock.ts'
 import { zoneNotFound, type RecordStore } from './record-store.ts'
-import type { RecordWriter } from './record-writer.ts'
+import type { DraftOptions, RecordWriter } from './record-writer.ts'
 import { runSliced } from '../time/run-sliced.ts'
 import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
@@ -55,7 +57,7 @@ export interface ImportOutcome extends RecordOutcome {
   readonly format: ImportedFile['format']
   readonly skippedLines: number
   readonly notes: readonly string[]
-  /** The number of edited sets that the import has left alone. `notes` names them. */
+  /** The number of edited or deleted sets that the import has left alone. `notes` names them. */
   readonly keptEdits: number
 }
 
@@ -95,7 +97,7 @@ interface Plan {
   readonly summary: RecordOutcome
 }
 
-interface PlanHooks {
+interface PlanHooks extends Pick<DraftOptions, 'listMarks'> {
   /** Runs once the guard has let the change pass. The plan is then made again. */
   readonly prepare?: () => Promise<void>
   /** Throws unless a plan does what the caller expects. */
@@ -109,6 +111,7 @@ interface RecordChangesDeps extends AliasGuardDeps {
   readonly writer: RecordWriter
   readonly lock: RecordLock
   readonly guard: Guard
+  readonly deletionMarks: Pick<DeletionMarks, 'has'>
   readonly keys: Pick<ZoneKeys, 'leaveZone' | 'hasKeyFor'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
@@ -139,7 +142,7 @@ export class RecordChanges {
       return draft
     }
     const isFence = typeof given === 'function' || given.some(({ action }) => action === 'delete')
-    return this.#writeOnce(grant, request, decide, { isFence })
+    return this.#writeOnce(grant, request, decide, { isFence, listMarks: listEditMarks })
   }
 
   /** Like `change`, for a person's edits of one name, which get defaults and hints. */
@@ -235,6 +238,9 @@ export class RecordChanges {
    * Deletes a zone. If `keepsRecords` is false, its records go with it. If it is true, only those
    * that need a zone do. If it is undefined, a zone that has records is refused.
    * Deleting an unfinished zone removes only what its import has created.
+   *
+   * The records get no deletion marks. An import would still create the zone, which without its
+   * records would deny every name.
    */
   removeZone(
     grant: Grant<AdminAction>,
@@ -270,13 +276,14 @@ export class RecordChanges {
     grant: Grant<WriteRecords>,
     request: ImportInput & ImportOptions & WriteOptions,
   ): Promise<ImportOutcome> {
-    const { store, keys, recordsMax, createBudget } = this.#deps
+    const { store, keys, recordsMax, createBudget, deletionMarks } = this.#deps
+    const wasDeleted = (name: string, type: number): boolean => deletionMarks.has(markSubjectOf(name, type))
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
     function* plan(): Generator<undefined, RecordDraft> {
       const content = yield* readImport(request, { recordsMax, budget: createBudget() })
-      const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin }
+      const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin, wasDeleted }
       const draft = yield* planImport(store.tree, content, request, context)
       for (const [apex, { file, line }] of request.owner === undefined ? [] : content.zones) {
         if (keys.hasKeyFor(apex) || file.hasLeases) file.note(line, `${apex} ${OWNED_LEASES}`)
@@ -291,6 +298,7 @@ export class RecordChanges {
     }
     const outcome = await this.#writePlan(grant, request, plan, {
       checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
+      listMarks: listImportMarks,
     })
     return { format: 'zone', skippedLines: 0, keptEdits: 0, notes: [], ...facts, ...outcome }
   }
@@ -307,7 +315,7 @@ export class RecordChanges {
     grant: Grant<WriteRecords | AdminAction>,
     { isDryRun, assess }: WriteOptions,
     decide: () => RecordDraft,
-    options: Parameters<RecordWriter['write']>[2],
+    options: DraftOptions,
   ): Promise<RecordOutcome> {
     const { writer, lock, durable, guard, clock } = this.#deps
     lock.check(grant)
@@ -336,7 +344,7 @@ export class RecordChanges {
     grant: Grant<WriteRecords | AdminAction>,
     { isDryRun, assess }: WriteOptions,
     plan: () => Generator<undefined, RecordDraft>,
-    { prepare, checkOutcome, checkName }: PlanHooks,
+    { prepare, checkOutcome, checkName, listMarks }: PlanHooks,
   ): Promise<RecordOutcome> {
     const { writer, lock, durable, guard } = this.#deps
     lock.check(grant)
@@ -353,7 +361,7 @@ export class RecordChanges {
       const write = async (own: typeof grant, report?: RiskReport): Promise<RecordOutcome> => {
         await prepare?.()
         const final = prepare === undefined ? planned : await this.#makePlan(grant, plan())
-        await writer.writeSteps(own, final.steps, (name) => checkName?.(final.draft, name))
+        await writer.writeSteps(own, final.steps, (name) => checkName?.(final.draft, name), listMarks)
         return { ...final.summary, report }
       }
       if (assess === undefined) return await write(grant)

@@ -1,6 +1,7 @@
 import { draftBatch, type PlanStep } from '../../core/dns/stored/batches.ts'
 import type { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { DNS_PREFIX } from '../../core/dns/stored/storage-format.ts'
+import type { DeletionMarks, MarkChange } from '../../core/store/deletion-marks.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
@@ -23,8 +24,16 @@ export interface RecordWriterDeps extends Pick<EnginePorts, 'listSecondaries'> {
   readonly lock: RecordLock
   readonly durable: Pick<StoreClient, 'write'>
   readonly audit: Pick<Audit, 'write' | 'log'>
+  readonly deletionMarks: DeletionMarks
   readonly isClustered: boolean
   readonly recordsMax: number
+}
+
+export interface DraftOptions {
+  readonly zone?: ZoneAudit | undefined
+  readonly isFence?: boolean
+  /** Returns what later imports must know of the draft, which is stored in the same write. */
+  readonly listMarks?: ((draft: RecordDraft) => readonly MarkChange[]) | undefined
 }
 
 /** The one path by which a caller's draft reaches the store and DNS. */
@@ -61,9 +70,9 @@ export class RecordWriter {
   async write(
     grant: Grant<Action>,
     decide: () => RecordDraft,
-    { zone, isFence = false }: { readonly zone?: ZoneAudit; readonly isFence?: boolean } = {},
+    { zone, isFence = false, listMarks }: DraftOptions = {},
   ): Promise<RecordDraft> {
-    const { durable, audit, store, isClustered, listSecondaries } = this.#deps
+    const { durable, audit, store, isClustered, listSecondaries, deletionMarks } = this.#deps
     const toDecision = (): Decision<RecordDraft> => {
       const draft = decide()
       this.check(grant, draft)
@@ -73,7 +82,8 @@ export class RecordWriter {
       }
       const isWritten = !draft.isEmpty || (isFence && isClustered)
       const changes = isWritten ? draft.toEntries(authorOf(grant), listSecondaries?.()) : []
-      return { changes, outcome: draft, guardedPrefix: DNS_PREFIX }
+      const marks = deletionMarks.entriesFor(listMarks?.(draft) ?? [])
+      return { changes: [...changes, ...marks], outcome: draft, guardedPrefix: DNS_PREFIX }
     }
     const draft = await (zone === undefined
       ? durable.write(grant, toDecision)
@@ -93,6 +103,7 @@ export class RecordWriter {
     grant: Grant<Action>,
     steps: readonly PlanStep[],
     checkName?: (name: string) => void,
+    listMarks?: DraftOptions['listMarks'],
   ): Promise<void> {
     const { tree } = this.#deps.store
     let from = 0
@@ -110,7 +121,7 @@ export class RecordWriter {
         const zone = auditOf(steps.slice(from, to))
         // A plan that has begun cannot be judged again, so only its first write is conditional.
         const own = from === 0 ? grant : grant.onCondition(undefined)
-        await this.write(own, decide, zone && { zone })
+        await this.write(own, decide, { zone, listMarks })
         from = to
       }
     } catch (error) {

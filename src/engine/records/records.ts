@@ -22,6 +22,7 @@ import { ZoneUpkeep } from './zone-upkeep.ts'
 import type { AliasGuardDeps } from './alias-guards.ts'
 import type { SecondarySerial } from '../../core/dns/transfer/secondary-serial.ts'
 import { ImportBudget, type ImportMemory } from '../../core/dns/stored/import-budget.ts'
+import type { DeletionMarks } from '../../core/store/deletion-marks.ts'
 import type { Guard } from '../guard/guard.ts'
 
 /** How often records that did not fit in the DNS table are compiled again. */
@@ -48,6 +49,7 @@ interface RecordsDeps
   readonly stalls: StallDetector
   readonly durable: StoreClient
   readonly audit: Audit
+  readonly deletionMarks: DeletionMarks
   readonly guard: Guard
   readonly clock: EngineClock
   readonly anonymousAccess: Pick<AnonymousAccess, 'entriesOnClose'>

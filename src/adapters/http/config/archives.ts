@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import type { UnpackResponse } from '../../../api/configs.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../../core/config/exported-config.ts'
-import { optionalParam } from '../../../core/nacos/params.ts'
+import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { md5 } from '../../../kernel/hash.ts'
@@ -13,12 +13,12 @@ import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 
 /**
- * Returns the `/cairn/v1` endpoints that export configs as a ZIP archive and list the contents of
- * an uploaded archive.
+ * Returns the `/cairn/v1` endpoints that export configs as a ZIP archive and list or check the
+ * contents of an uploaded archive.
  */
 export function archiveEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   // POST, because a form can hold more IDs than a URL.
-  return [unpackEndpoint(deps), exportConfigsEndpoint(deps, 'POST /configs/export', CONFIG_V3)]
+  return [unpackEndpoint(deps), checkEndpoint(deps), exportConfigsEndpoint(deps, 'POST /configs/export', CONFIG_V3)]
 }
 
 /**
@@ -31,18 +31,14 @@ function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
     bytesMax: limits.bodyBytesMax,
     parse: (request) => ({
       namespace: parseNamespaceId(optionalParam(request.params, 'namespaceId')),
-      file: request.parts().get('file') ?? Buffer.alloc(0),
+      file: request.parts().get('file'),
     }),
     access: ({ namespace }) => ({ action: 'write_configs', namespace }),
     async handle({ file }) {
-      if (file.length === 0)
-        throw new CairnError(
-          'invalid_argument',
-          'the request has no file: upload the archive as a multipart form',
-        )
+      const archive = requireFile(file)
       const lock = ArchiveLock.acquire()
       try {
-        const body = Readable.from(jsonChunks(await archives.unpack(file, 'skip')))
+        const body = Readable.from(jsonChunks(await archives.unpack(archive, 'skip')))
         return { ...rawJsonReply(''), body: lock.holdUntilClosed(body, clock) }
       } catch (error) {
         lock[Symbol.dispose]()
@@ -50,6 +46,31 @@ function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
       }
     },
   })
+}
+
+/** Returns the endpoint that names the configs of an archive that cannot be published. */
+function checkEndpoint({ archives, copies, limits }: HttpDeps): AnyEndpoint {
+  return apiEndpoint({
+    route: 'POST /configs/check-archive',
+    bytesMax: limits.bodyBytesMax,
+    parse: (request) => ({
+      namespace: parseNamespaceId(optionalParam(request.params, 'namespaceId')),
+      keepsValid: !booleanParam(request.params, 'force', false),
+      file: request.parts().get('file'),
+    }),
+    access: ({ namespace }) => ({ action: 'write_configs', namespace }),
+    async handle({ file, keepsValid }, grant) {
+      using _lock = ArchiveLock.acquire()
+      const { configs } = await archives.unpack(requireFile(file))
+      return { invalid: await copies.findInvalid(grant, configs, keepsValid) }
+    },
+  })
+}
+
+function requireFile(file: Buffer | undefined): Buffer {
+  if (file !== undefined && file.length > 0) return file
+  const message = 'the request has no file: upload the archive as a multipart form'
+  throw new CairnError('invalid_argument', message)
 }
 
 /**

@@ -63,16 +63,20 @@ export function importConfigsEndpoint(
       return {
         namespace: parseTargetNamespace(params, api),
         onExisting: parseOnExisting(policy),
+        checks: {
+          keepsValid: parts.get('keepValid')?.toString() === 'true',
+          skipsInvalid: parts.get('skipInvalid')?.toString() === 'true',
+        },
         file: parts.get('file'),
         author: parseAuthor(params),
       }
     },
     access: ({ namespace }) => ({ action: 'write_configs', namespace }),
-    async handle({ file, onExisting, author }, grant) {
+    async handle({ file, onExisting, author, checks }, grant) {
       if (file === undefined || file.length === 0) return api.copyFailure(100005)
       using _lock = ArchiveLock.acquire()
       const { configs, others } = await archives.unpack(file)
-      const copied = await copies.importConfigs(grant, configs, onExisting, author)
+      const copied = await copies.importConfigs(grant, configs, onExisting, author, checks)
       return copiedReply(api, 'import success', copied, others)
     },
   })

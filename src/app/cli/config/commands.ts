@@ -8,6 +8,7 @@ import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { explainIllegalName } from '../../../core/config/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { assert } from '../../../kernel/assert.ts'
+import { invalidEntriesError } from './invalid-entries.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { fetchAllPages, ConfigApi, isLate, type Form } from '../../remote/api-client.ts'
@@ -386,7 +387,9 @@ function readContent(file: string): string {
   }
 }
 
-function explainLateImport(cause: unknown): never {
+function explainFailedImport(cause: unknown): never {
+  if (cause instanceof CairnError && cause.reason === 'import_errors')
+    throw invalidEntriesError(cause.message)
   if (!isLate(cause)) throw cause
   const advice = 'to import the rest, use --policy skip or overwrite'
   const message = `the server stalled, and may have imported some of the configs; ${advice}`
@@ -400,12 +403,18 @@ async function upload(
   const { policy, output } = args
   const form = new FormData()
   form.set('policy', policy)
+  form.set('keepValid', String(!args.isForced))
+  form.set('skipInvalid', String(args.skipsInvalid))
   const bytes = readBytes(file)
   form.set('file', new File([bytes], 'configs.zip'))
   const request = api.upload('config/import', form, policy.toLowerCase() === 'abort')
-  const result = asObject<RawImportResult>(await request.catch(explainLateImport))
+  const result = asObject<RawImportResult>(await request.catch(explainFailedImport))
   await warnOfCipherConfigs(bytes, writeStderr)
-  const { succCount, skipCount, failData, unrecognizedData } = result
+  const { succCount, skipCount, failData, unrecognizedData, invalidData } = result
+  const rejected = asObjects<RawImportItem>(invalidData).map(({ group, dataId, reason }) => ({
+    name: `${asString(group)}/${asString(dataId)}`,
+    reason: asString(reason),
+  }))
   const [existing] = asObjects<RawImportItem>(failData)
   const imported = Number(succCount)
   const skipped = Number(skipCount)
@@ -420,15 +429,16 @@ async function upload(
   const unrecognized = asObjects<RawImportItem>(unrecognizedData).map(({ itemName }) =>
     asString(itemName),
   )
-  if (imported + skipped === 0) {
+  if (imported + skipped + rejected.length === 0) {
     const found = unrecognized.length === 0 ? '' : `, only ${unrecognized.slice(0, 5).join(', ')}`
     throw invalid(`${file}: the archive has no entries named GROUP/DATAID${found}`)
   }
-  if (unrecognized.length === 0) print([{ imported, skipped }])
-  else if (output !== 'table') print([{ imported, skipped, leftOut: unrecognized }])
+  const leftOut = [...rejected, ...unrecognized.map((name) => ({ name, reason: whyLeftOut(name) }))]
+  if (leftOut.length === 0) print([{ imported, skipped }])
+  else if (output !== 'table') print([{ imported, skipped, leftOut: leftOut.map(({ name }) => name) }])
   else {
     print([{ imported, skipped }])
-    print(unrecognized.map((name) => ({ 'not imported': name, reason: whyLeftOut(name) })))
+    print(leftOut.map(({ name, reason }) => ({ 'not imported': name, reason })))
   }
   return 0
 }

@@ -14,6 +14,8 @@ import type { RawEnvelope, RawConfigChange, RawBeta } from '../../remote/nacos-r
 /** The largest page of a config's history that Nacos returns. */
 const HISTORY_PAGE_SIZE = 500
 const TAG_PREFIX = 'tag_'
+/** The gray name of the beta release, which has a query of its own. */
+const BETA_NAME = 'beta'
 
 export type GrayReporter = (name: RemoteConfigName) => Promise<void>
 
@@ -35,7 +37,7 @@ export function createGrayReporter(
     const queries = api instanceof NacosV1 ? queriesV1(server, name) : queriesV3(server, name)
     for (const [kind, find] of [
       ['beta', findBeta],
-      ['tagged', findTagged],
+      ['tagged', findOthers],
     ] as const) {
       try {
         for (const release of await find(queries)) {
@@ -58,10 +60,10 @@ async function findBeta(queries: GrayQueries): Promise<readonly string[]> {
 }
 
 /**
- * Describes the tagged releases whose latest history entry is not a deletion. Nacos has no route
- * that lists tagged releases, but records their changes from version 2.5 on.
+ * Describes every gray release but the beta, if its latest history entry is not a deletion. Nacos
+ * has no route that lists these releases, but records their changes from version 2.5 on.
  */
-async function findTagged(queries: GrayQueries): Promise<readonly string[]> {
+async function findOthers(queries: GrayQueries): Promise<readonly string[]> {
   const newestFirst: readonly RawConfigChange[] = await fetchAllPages((pageNo) =>
     queries.historyPage({ pageNo, pageSize: HISTORY_PAGE_SIZE }).catch(undefinedIfNotFound),
   )
@@ -71,8 +73,15 @@ async function findTagged(queries: GrayQueries): Promise<readonly string[]> {
     if (!operations.has(grayName)) operations.set(grayName, asString(entry.opType).trim())
   }
   return [...operations]
-    .filter(([grayName, operation]) => grayName.startsWith(TAG_PREFIX) && operation !== 'D')
-    .map(([grayName]) => `a release for the tag ${grayName.slice(TAG_PREFIX.length)}`)
+    .filter(([grayName, operation]) => grayName !== BETA_NAME && operation !== 'D')
+    .map(([grayName]) => describeRelease(grayName))
+}
+
+/** Since Nacos 3.2.2, a release for clients with certain labels can have any name. */
+function describeRelease(grayName: string): string {
+  if (grayName.startsWith(TAG_PREFIX))
+    return `a release for the tag ${grayName.slice(TAG_PREFIX.length)}`
+  return grayName === '' ? 'a gray release' : `the gray release ${grayName}`
 }
 
 function queriesV1(server: NacosHttpReader, name: RemoteConfigName): GrayQueries {

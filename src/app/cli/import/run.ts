@@ -21,7 +21,7 @@ import { undefinedIfDenied, findContextPath, NacosHttpSession } from '../../remo
 import type { Progress } from '../progress.ts'
 import { nacosErrorMapper } from '../../remote/nacos-auth-hints.ts'
 import { ImportReport, type ImportKind } from './report.ts'
-import type { ImportArgs } from './usage.ts'
+import type { Archive, ImportArgs } from './usage.ts'
 import { copyUsers } from './users.ts'
 import { verifyNamespace, type NamespaceTally, type ServiceTally } from './verify.ts'
 import { routeUrl } from '../../remote/server-url.ts'
@@ -34,6 +34,9 @@ import {
   warnOfServiceSurplus,
 } from './surplus.ts'
 import { checkCopyable, findAliasWarnings } from './cairn-source.ts'
+import { describeRefusal } from '../../../core/config/exported-config.ts'
+import { invalidEntriesError } from '../config/invalid-entries.ts'
+import type { ArchiveCheckResponse } from '../../../api/configs.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** The number of items that are compared and written concurrently. */
@@ -91,7 +94,7 @@ export async function runImport(
   // The sockets and timers of the gRPC client do not keep the process alive.
   resources.defer(NODE_RUNTIME.hold())
   const copy = async (): Promise<void> => {
-    if (from.kind === 'archive') return importer.addArchive(from.file, from.namespace)
+    if (from.kind === 'archive') return importer.addArchive(from)
     const { username, password, namespaces, includesUsers } = from
     const open = (base: string): NacosHttpSession =>
       new NacosHttpSession(base, '', nacosErrorMapper(username), requests.signal)
@@ -108,7 +111,8 @@ export async function runImport(
     if (await isCairn(source, session)) importer.cairnSource = session
     const reportGray = createGrayReporter(source, session, report)
     await importer.addServer(source, namespaces, queryContent, reportGray)
-    if (includesUsers) await copyUsers(session, target, report, isForced)
+    const isFromCairn = importer.cairnSource !== undefined
+    if (includesUsers) await copyUsers(session, target, report, { isForced, isFromCairn })
   }
   const interrupted = context.waitForSignal().then(() => {
     throw new CairnError('unavailable', 'interrupted by a signal')
@@ -218,8 +222,29 @@ class Importer {
     })
   }
 
-  async addArchive(file: string, namespace: string): Promise<void> {
-    const { configs, others } = await unpackConfigs(readBytes(file))
+  /** Asks the server which configs of an archive it would refuse. */
+  async #findInvalid(archive: Uint8Array, namespaceId: string): Promise<ArchiveCheckResponse['invalid']> {
+    const query = { namespaceId, force: String(this.#isForced) }
+    try {
+      return (await this.#server.upload('POST /configs/check-archive', query, archive)).invalid
+    } catch (error) {
+      // Release 0.12.0 lacks the route, and an archive can exceed the limit of one request.
+      const isUncheckable = error instanceof CairnError && ['not_found', 'too_large'].includes(error.code)
+      if (!isUncheckable) throw error
+      this.report.warn(`the server could not check the archive before the import: ${error.message}`)
+      return []
+    }
+  }
+
+  async addArchive({ file, namespace, skipsInvalid }: Archive): Promise<void> {
+    const archive = readBytes(file)
+    const { configs: all, others } = await unpackConfigs(archive)
+    const rejected = await this.#findInvalid(archive, namespace)
+    if (rejected.length > 0 && !skipsInvalid) throw invalidEntriesError(describeRefusal(rejected))
+    for (const { group, dataId, reason } of rejected)
+      this.report.reject('configs', `${namespace}/${group}/${dataId}`, reason)
+    const rejectedNames = new Set(rejected.map(({ group, dataId }) => `${group}/${dataId}`))
+    const configs = all.filter(({ group, dataId }) => !rejectedNames.has(`${group}/${dataId}`))
     const unreadable = others.filter((name) => !isDesktopFile(name))
     for (const name of unreadable) this.report.reject('configs', name, whyLeftOut(name))
     await this.#addNamespaces([namespace], [])
@@ -240,7 +265,7 @@ class Importer {
         }
       }),
     )
-    this.report.compare('configs', file, { source: configs.length + unreadable.length, imported })
+    this.report.compare('configs', file, { source: all.length + unreadable.length, imported })
   }
 
   async #addNamespaces(ids: readonly string[], sourceNamespaces: readonly Form[]): Promise<void> {

@@ -24,6 +24,7 @@ type ImportFlag =
   | 'namespace'
   | 'users'
   | 'force'
+  | 'skip-invalid'
 
 export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
   name: 'import',
@@ -44,6 +45,7 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
     ),
     namespace: valueFlag('A,B', 'import only these namespaces; with --zip, the target namespace'),
     force: switchFlag('also overwrite what has been changed in Cairn'),
+    'skip-invalid': switchFlag('with --zip, import the other configs if some are invalid'),
     ...GRPC_FLAGS,
     ...OUTPUT_FLAG,
   },
@@ -77,9 +79,11 @@ interface NacosServer {
   readonly grpc: GrpcOptions
 }
 
-interface Archive {
+export interface Archive {
   readonly kind: 'archive'
   readonly file: string
+  /** True to import the other configs if some are invalid. */
+  readonly skipsInvalid: boolean
   /** The namespace to import into. An archive does not record its source namespace. */
   readonly namespace: string
 }
@@ -104,7 +108,7 @@ export function parseImportCommand(
     return {
       isJson,
       isForced,
-      from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') },
+      from: { kind: 'archive', file, skipsInvalid: isOn(flags, 'skip-invalid'), namespace: toTenantId(namespace ?? '') },
     }
   }
   const serverUrl = parseServerUrl(url)

@@ -6,10 +6,12 @@ import { actionOf, parseRight, resourceOf } from '../../../core/auth/permissions
 import { ADMIN_ROLE } from '../../../core/auth/roles.ts'
 import { bcryptSaltOf } from '../../../core/auth/state.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
-import { fetchAllPages, type Form } from '../../remote/api-client.ts'
+import { fetchAllPages } from '../../remote/api-client.ts'
 import { totalOf } from '../../remote/nacos-http.ts'
 import { undefinedIfNotFound, type NacosHttpSession } from '../../remote/nacos-session.ts'
 import type { ImportKind, ImportReport } from './report.ts'
+import { isRegexResource, translateResource } from './regex-resources.ts'
+import { tryParse } from '../../../kernel/try-parse.ts'
 import { importedRoleName } from './role-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawEnvelope, RawAuthRecord } from '../../remote/nacos-responses.ts'
@@ -50,7 +52,7 @@ export async function copyUsers(
   from: NacosHttpSession,
   to: NacosHttpSession,
   report: ImportReport,
-  isForced: boolean,
+  { isForced, isFromCairn }: Readonly<Record<'isForced' | 'isFromCairn', boolean>>,
 ): Promise<void> {
   const lists = new Map<AuthKind, readonly RawAuthRecord[]>()
   for (const kind of ['users', 'roles', 'permissions'] as const) {
@@ -67,6 +69,7 @@ export async function copyUsers(
   }
   const copier = new AccountCopier(to, report, {
     ...existing,
+    isFromCairn,
     removals: isForced ? new Set() : await readRemovals(to, existing),
     sourceUsers: new Set(lists.get('users')?.map(({ username }) => asString(username))),
     sourceRoles: new Set([...lists.values()].flat().map(({ role }) => asString(role))),
@@ -107,6 +110,8 @@ async function readRemovals(
 }
 
 interface InitialState {
+  /** True if the source is another Cairn, whose permissions are no regular expressions. */
+  readonly isFromCairn: boolean
   /** The result of `readRemovals`. It matters only for what Cairn lacks now. */
   readonly removals: ReadonlySet<string>
   /** The users and permissions of Cairn before the import. */
@@ -127,6 +132,8 @@ class AccountCopier {
   /** The roles and permissions found in Nacos so far, as Cairn names them. */
   readonly #seenRoles = new Set<string>()
   readonly #seenPermissions = new Set<string>()
+  /** The permissions that stand for the regular expressions found in Nacos so far. */
+  readonly #translations = new Set<string>()
   /** The role assignments found in Nacos so far, as `ROLE USER`. */
   readonly #seenAssignments = new Set<string>()
 
@@ -189,8 +196,11 @@ class AccountCopier {
       this.#report.warn(`permission ${resource} of role ${role} has no equivalent in Cairn`)
       return 'skipped'
     }
-    const parsed = parseRight(resource, asString(item.action))
-    const form: Form = { role, resource: resourceOf(parsed), action: actionOf(parsed) }
+    const action = asString(item.action)
+    // This comes first, because an expression for several namespaces is rejected below.
+    if (!this.#initial.isFromCairn && isRegexResource(resource))
+      this.#warnOfRegex(role, resource, action)
+    const form = permissionForm(role, resource, action)
     const name = nameOf('permissions', form)
     const exists = this.#permissions.has(name) || this.#seenPermissions.has(name)
     const revocation = `right_taken ${role} ${form.resource} ${form.action}`
@@ -202,6 +212,26 @@ class AccountCopier {
     }
     this.#seenPermissions.add(name)
     return exists ? 'same' : 'created'
+  }
+
+  /** Names a permission that Nacos reads as a regular expression, until Cairn grants the same. */
+  #warnOfRegex(role: string, resource: string, action: string): void {
+    // An alternative that is no resource, such as the `b` of `dev:G:config/a|b`, matches nothing.
+    const forms = (translateResource(resource) ?? []).flatMap(
+      (pattern) => tryParse(() => permissionForm(role, pattern, action)) ?? [],
+    )
+    for (const form of forms) this.#translations.add(nameOf('permissions', form))
+    const missing = forms.filter((form) => !this.#permissions.has(nameOf('permissions', form)))
+    if (forms.length > 0 && missing.length === 0) return
+    const allow = (pattern: string): string => formatCommand('role allow', [role, pattern, action])
+    const advice =
+      forms.length === 0
+        ? `No pattern means the same, so allow each name that it needs: ${allow('RESOURCE')}`
+        : `To grant the same, run: ${missing.map((form) => allow(form.resource)).join(' && ')}`
+    this.#report.warn(
+      `permission ${resource} of role ${role} is a regular expression in Nacos, ` +
+        `but in Cairn only * is a wildcard. ${advice}`,
+    )
   }
 
   /** Warns about each imported user, and each role of such a user, that Nacos does not have. */
@@ -227,7 +257,7 @@ class AccountCopier {
     for (const item of this.#initial.permissions) {
       const role = asString(item.role)
       const name = nameOf('permissions', item)
-      if (!roles.has(role) || this.#seenPermissions.has(name)) continue
+      if (!roles.has(role) || this.#seenPermissions.has(name) || this.#translations.has(name)) continue
       const right = [role, asString(item.resource), asString(item.action)]
       this.#report.warnOfSurplus(`permission ${name}`, formatCommand('role disallow', right))
     }
@@ -261,6 +291,16 @@ class AccountCopier {
     this.#seenRoles.add(name)
     return name
   }
+}
+
+/** Returns a permission as Cairn lists it. Throws if the resource or the action is invalid. */
+function permissionForm(
+  role: string,
+  resource: string,
+  action: string,
+): Readonly<Record<'role' | 'resource' | 'action', string>> {
+  const parsed = parseRight(resource, action)
+  return { role, resource: resourceOf(parsed), action: actionOf(parsed) }
 }
 
 /** Throws for the name whose roles would apply to every unauthenticated client. */

@@ -119,7 +119,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
         owner: valueFlag('LABEL', 'record LABEL as the owner of the imported records'),
         prune: switchFlag("also delete this owner's records that the files no longer list"),
         force: switchFlag(
-          'also replace or prune edited records, and replace those of other owners',
+          'also undo edits and deletions, and replace the records of other owners',
         ),
         'exit-code': switchFlag('with --dry-run, exit 1 if the import would change something'),
         ...WRITE_FLAGS,

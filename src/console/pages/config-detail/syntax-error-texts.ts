@@ -17,6 +17,7 @@ const CHINESE: Readonly<Record<string, string>> = {
   escape: '双引号中的反斜杠要写两个',
   slash: '/ 前面不需要反斜杠',
   anchor: '锚点未定义；以 * 开头的字符串需要加引号',
+  tag: '未知的标签；以 ! 开头的字符串需要加引号',
   twice: '键重复',
   character: 'YAML 不允许使用此字符',
   mark: '请将文件保存为不带 BOM 的格式',

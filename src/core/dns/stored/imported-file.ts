@@ -56,7 +56,7 @@ export class ImportedFile {
   readonly notes: ZoneDiagnostics = new ZoneDiagnostics('')
   /** The lines whose address means nothing to other hosts, or that are settings of dnsmasq. */
   skippedLines = 0
-  /** The number of edited sets that the import leaves alone. */
+  /** The number of edited or deleted sets that the import leaves alone. */
   keptEdits = 0
   /** True if a DHCP server has written some of the records. */
   hasLeases = false
@@ -144,6 +144,12 @@ export class ImportedFile {
   keepEdit(line: number, name: string, { type }: RecordSet, change: 'replaced' | 'pruned'): void {
     this.keptEdits++
     this.note(line, `${name} ${typeName(type)} was edited in Cairn, and is not ${change}`)
+  }
+
+  /** Notes that the import does not bring back a set that somebody has deleted. */
+  keepDeletion(line: number, name: string, { type }: RecordSet): void {
+    this.keptEdits++
+    this.note(line, `${name} ${typeName(type)} was deleted in Cairn, and is not added again`)
   }
 
   /** Notes a skipped line. The lines of one kind share the first one's note, which counts them. */

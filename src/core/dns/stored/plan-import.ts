@@ -8,7 +8,8 @@
  * 2. The set would replace one that somebody has edited or made by hand. The stored set stays, a
  *    note names it, and the rest of the file is imported.
  * 3. The set would replace one that was imported under another owner. The import fails.
- * 4. Otherwise the set is stored.
+ * 4. Somebody has deleted the set since an earlier import. It stays deleted, and a note names it.
+ * 5. Otherwise the set is stored.
  *
  * Pruning spares edited sets in the same way.
  */
@@ -40,8 +41,20 @@ export interface ImportOptions {
   readonly owner?: string | undefined
   /** Removes the sets of `owner` that the file lacks. */
   readonly isPrune?: boolean | undefined
-  /** Also replaces and prunes edited sets, and replaces the sets of other owners. */
+  /** Also replaces and prunes edited sets, restores deleted ones, and replaces other owners'. */
   readonly isForce?: boolean | undefined
+}
+
+interface ImportContext extends RuleContext, ZoneContext {
+  readonly mayChangeZones: boolean
+  /** Returns true if an absent set was imported once, and has been deleted in Cairn. */
+  readonly wasDeleted: (name: string, type: number) => boolean
+}
+
+/** How the merge of one set learns of what people have done, and reports that it gives way. */
+interface EditHooks extends Pick<ImportContext, 'wasDeleted'> {
+  readonly keepEdit: (edited: RecordSet) => void
+  readonly keepDeletion: () => void
 }
 
 type Steps<Result = void> = Generator<undefined, Result>
@@ -50,7 +63,7 @@ export function* planImport(
   tree: RecordTree,
   content: ImportContent,
   options: ImportOptions,
-  context: RuleContext & ZoneContext & { readonly mayChangeZones: boolean },
+  context: ImportContext,
 ): Steps<RecordDraft> {
   const draft = new RecordDraft(tree)
   const rules = { ...context, imported: content.zones }
@@ -65,8 +78,12 @@ export function* planImport(
           `${name} keeps its stored record, so only the names below it get this address`,
         )
       else {
-        const keepEdit = (edited: RecordSet): void => file.keepEdit(line, name, edited, 'replaced')
-        file.attempt(line, () => merge(draft, name, set, options, keepEdit))
+        const hooks: EditHooks = {
+          wasDeleted: context.wasDeleted,
+          keepEdit: (edited) => file.keepEdit(line, name, edited, 'replaced'),
+          keepDeletion: () => file.keepDeletion(line, name, set),
+        }
+        file.attempt(line, () => merge(draft, name, set, options, hooks))
       }
     }
     yield undefined
@@ -182,7 +199,7 @@ function merge(
   name: string,
   read: RecordSet,
   options: ImportOptions,
-  keepEdit: (edited: RecordSet) => void,
+  { wasDeleted, keepEdit, keepDeletion }: EditHooks,
 ): void {
   const { type } = read
   const owner = options.owner ?? read.owner
@@ -217,6 +234,7 @@ function merge(
     const problem = `${name} ${typeName(foreign.type)} differs and ${source}`
     throw new CairnError('conflict', `${problem}; omit the line, or use --force`)
   }
+  if (before === undefined && !isForced && wasDeleted(name, type)) return keepDeletion()
   const after = markSet({ ...before, ...set }, false)
   draft.put(name, [...sets.filter((other) => !replaced.includes(other)), after])
 }

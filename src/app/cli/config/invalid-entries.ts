@@ -1,0 +1,13 @@
+import { CairnError } from '../../../kernel/errors.ts'
+
+const ADVICE =
+  'To import the other configs, add --skip-invalid. ' +
+  'To replace valid content despite a syntax error, add --force.'
+
+/**
+ * Returns the error of a command that has imported nothing, because its archive has invalid
+ * configs. `refusal` names them.
+ */
+export function invalidEntriesError(refusal: string): CairnError {
+  return new CairnError('invalid_argument', `${refusal}\n${ADVICE}`)
+}

@@ -1,0 +1,33 @@
+/** Decides which changes of record sets a later import must know of. See `deletion-marks.ts`. */
+import type { MarkChange } from '../../store/deletion-marks.ts'
+import type { RecordDraft } from './draft.ts'
+import { findSet, isEditedSet, NAME_PREFIX, type RecordSet } from './storage-format.ts'
+
+export function markSubjectOf(name: string, type: number): string {
+  return `${NAME_PREFIX}${name} ${type}`
+}
+
+/** Returns a mark for each imported set that a person or a dynamic update deletes or edits. */
+export function listEditMarks(draft: RecordDraft): readonly MarkChange[] {
+  return draft
+    .listChanges()
+    .filter(({ before, after }) => before !== undefined && needsMark(before, after))
+    .map(({ name, type }) => ({ subject: markSubjectOf(name, type), isDeleted: true }))
+}
+
+/** A set without an owner is marked at its first edit, after which it looks made by hand. */
+function needsMark(before: RecordSet, after: RecordSet | undefined): boolean {
+  return before.owner === undefined ? !isEditedSet(before) : after === undefined
+}
+
+/** Ends the marks of the sets that an import stores, takes over or prunes. */
+export function listImportMarks(draft: RecordDraft): readonly MarkChange[] {
+  return [...draft.names].flatMap(([name, { before, after }]) => {
+    const stored = after?.sets.filter((set) => !isEditedSet(set)) ?? []
+    const pruned = before?.sets.filter(({ type }) => findSet(after?.sets, type) === undefined) ?? []
+    return [...stored, ...pruned].map(({ type }) => ({
+      subject: markSubjectOf(name, type),
+      isDeleted: false,
+    }))
+  })
+}

@@ -1,5 +1,6 @@
 import type { GrpcOptions } from './grpc-options.ts'
 import type { TokenProvider } from '../../client/token-provider.ts'
+import { responseError } from '../../client/http1/connection.ts'
 import { formatServer } from '../../client/servers.ts'
 import { RequestTimeout } from '../../client/timeouts.ts'
 import { isDenied, PasswordLogin } from '../../client/login.ts'

@@ -27,8 +27,8 @@ export type RawConfigChange = Fields<
   'id' | 'opType' | 'publishType' | 'grayName' | 'srcUser' | 'srcIp' | 'modifyTime'
 >
 export type RawBeta = Fields<'betaIps'>
-export type RawImportResult = Fields<'succCount' | 'skipCount' | 'failData' | 'unrecognizedData'>
-export type RawImportItem = Fields<'group' | 'dataId' | 'itemName'>
+export type RawImportResult = Fields<'succCount' | 'skipCount' | 'failData' | 'unrecognizedData' | 'invalidData'>
+export type RawImportItem = Fields<'group' | 'dataId' | 'itemName' | 'reason'>
 
 export type RawServiceSummary = Fields<'name' | 'groupName' | 'ipCount' | 'healthyInstanceCount'>
 export type RawCatalogService = Fields<'service' | 'clusters'>

@@ -95,7 +95,8 @@ export class HttpClientConnection {
   }
 }
 
-function responseError(
+/** Returns the error for a response with an unexpected status. */
+export function responseError(
   server: NacosServerAddress,
   { status, text }: NacosHttpResponse,
 ): NacosError {

@@ -53,6 +53,7 @@ import { trackNameArrivals } from '../callers/name-arrivals.ts'
 import { NameUseReader } from '../callers/name-use-reader.ts'
 import { ChangeRisks } from '../risks/change-risks.ts'
 import { CallerQueries } from '../callers/caller-queries.ts'
+import type { DeletionMarks } from '../../core/store/deletion-marks.ts'
 import type { Guard } from '../guard/guard.ts'
 
 /** The queries of the console and the admin API, and the history and statuses that they read. */
@@ -104,6 +105,7 @@ interface QuerySources {
   readonly configs: ConfigStore
   readonly deniedHeartbeats: DeniedHeartbeats
   readonly audit: Audit
+  readonly deletionMarks: DeletionMarks
   readonly guard: Guard
   readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
   readonly anonymousAccess: AnonymousAccess

@@ -268,7 +268,7 @@ export class RecordChanges {
     }
     // The keys go first, so that no update changes the zone after the final plan is made.
     const prepare = (): Promise<void> => keys.leaveZone(grant, apex)
-    return this.#writePlan(grant, options, plan, { prepare, checkOutcome })
+    return this.#writePlan(grant, options, plan, { prepare, checkOutcome, listMarks: listImportMarks })
   }
 
   /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */

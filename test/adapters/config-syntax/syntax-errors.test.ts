@@ -63,6 +63,7 @@ const CASES: readonly (readonly [string, string, string | undefined])[] = [
   ['yaml', '\uFEFFa: b', undefined],
   ['properties', 'a=b\\\n# C:\\users', '2:5'],
   ['properties', 'a=b#\\u', '1:5'],
+  ['yaml', 'a: !Ref b\nc: !!null\nd: !Map\n  e: 1\nf: "!g"\nh: !Text ""', undefined],
   ['text', '{', undefined],
 ]
 
@@ -89,6 +90,8 @@ test.each([
   ['a: 1\nb: {c: [1, 2}', '2:8 bracket'],
   ['a: }', '1:4 closes_nothing'],
   ['a: @b', '1:4 sign'],
+  ['password: !Secret123', '1:11 tag'],
+  ['a: 1\nb: !Secret123 # c\nd: 2', '2:4 tag'],
   ['a: "C:\\dir"', '1:7 escape'],
 ])('%j: %s', (text, expected) => {
   const { line, column, code } = findSyntaxError('yaml', text) ?? {}

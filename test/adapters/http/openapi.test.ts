@@ -198,6 +198,9 @@ test('the routes without a documented example respond as described', async () =>
   const { payload } = await fixture.server.inject({ method: 'POST', url, payload: form })
   expect(JSON.parse(payload)).toMatchObject({ configs: [{ name: 'a' }] })
   checkAgainstSchema(`POST ${url}`, 'response', payload)
+  const checkUrl = '/cairn/v1/configs/check-archive'
+  const checked = await fixture.server.inject({ method: 'POST', url: checkUrl, payload: form })
+  checkAgainstSchema(`POST ${checkUrl}`, 'response', checked.payload)
 })
 
 test('every number in a schema has a format with double precision', async () => {

@@ -20,6 +20,7 @@ test.each([
   ['cluster dev/G@@db c1', `PUT /nacos/v1/ns/cluster?${DB}&clusterName=c1&${NO_CHECK}`],
   ['instance dev/G@@db 10.1.0.1:5432 in c1', `PUT /nacos/v1/ns/instance?${INSTANCE}&weight=9`],
   ['instance dev/G@@db 10.1.0.1:5432 in c1', `POST /nacos/v1/ns/instance?${INSTANCE}&weight=9`],
+  ['instance dev/G@@db 10.1.0.1:5432 in c1', `DELETE /nacos/v1/ns/instance?${INSTANCE}`],
   ['role buyers shop', 'DELETE /nacos/v1/auth/roles?username=shop&role=buyers'],
   ['user shop', 'DELETE /nacos/v1/auth/users?username=shop'],
 ])('a repeated import skips the %s after %s, until it is forced', async (item, request) => {
@@ -99,14 +100,36 @@ test('a forced import adopts equal entries without a new version, so that later 
   expect(await target.runJson(flags)).toMatchObject({ result: 0, edited: [], imported })
 })
 
-test('a repeated import names the instance that it adds again', async () => {
+test('a repeated import names an instance that it adds', async () => {
   await using nacos = new FakeNacos(3)
   await using target = await ImportTarget.start()
   const flags = { url: await nacos.listen() }
   expect(await target.runJson(flags)).toMatchObject({ added: [] })
-  await target.http.text(`DELETE /nacos/v1/ns/instance?${INSTANCE}`)
+  const hosts = nacos.contents.services.get('db') ?? []
+  nacos.contents.services.set('db', [...hosts, ...hosts.map((host) => ({ ...host, port: 1 }))])
   const { output } = await target.run(flags)
-  expect(output).toContain('also in Nacos:\n  instance dev/G@@db 10.1.0.1:5432 in c1\n\n')
+  expect(output).toContain('also in Nacos:\n  instance dev/G@@db 10.1.0.1:1 in c1\n\n')
+})
+
+test('an instance that was registered again in Cairn, and then deleted, stays deleted', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  const flags = { url: await nacos.listen() }
+  await target.run(flags)
+  await target.http.text(`POST /nacos/v1/ns/instance?${INSTANCE}&weight=9`)
+  await target.http.text(`DELETE /nacos/v1/ns/instance?${INSTANCE}`)
+  const edited = ['instance dev/G@@db 10.1.0.1:5432 in c1']
+  expect(await target.runJson(flags)).toMatchObject({ result: 1, edited, added: [], missing: [] })
+})
+
+test('a permission with a regular expression is named until Cairn grants the same', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  const flags = { url: await nacos.listen(), users: 'true' }
+  nacos.contents.permissions.push({ role: 'buyers', resource: 'dev:G:config/a.*', action: 'r' })
+  expect((await target.run(flags)).output).toContain("cairn role allow buyers 'dev:G:config/a*' r")
+  await target.http.text('POST /cairn/v1/roles/rights?role=buyers&resource=dev:G:config/a*&action=r')
+  expect((await target.run(flags)).output).not.toContain('config/a')
 })
 
 test('a deleted administrator stays deleted after the audit log has lost the record', async () => {

@@ -83,6 +83,15 @@ test.each([2, 3] as const)('Nacos %d: only running tagged releases are named', a
   })
 })
 
+test('a running gray release is named whatever its name is', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  nacos.contents.configs.set('dev/G/app', { content: 'a', history: 'I,I north' })
+  expect(await target.runJson({ url: await nacos.listen() })).toMatchObject({
+    warnings: containing('config dev/G/app has the gray release north.'),
+  })
+})
+
 test.each([
   'PUT /nacos/v1/ns/service?serviceName=a&protectThreshold=0',
   'DELETE /nacos/v1/ns/service?serviceName=a',

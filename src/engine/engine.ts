@@ -422,7 +422,15 @@ export function createEngine(
     for (const component of components) component?.[Symbol.dispose]()
   }
 
-  const definitions = new Definitions({ registry, durable, audit, deletionMarks, builder, collisions, primaries })
+  const definitions = new Definitions({
+    registry,
+    durable,
+    audit,
+    deletionMarks,
+    builder,
+    collisions,
+    primaries,
+  })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
   const returnChecks = new ReturnChecks({ registry, trials, health, clock })
   const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }

@@ -129,7 +129,10 @@ export class RemoteNacos implements Disposable {
     const http = this.#protocols.requests(server, deps)
     const { status, text } = await new RequestTimeout(this.#runtime, PAGE_TIMEOUT_MS)
       .run(async (signal) => {
-        const response = await http.request(request, signal, [...NOT_FOUND_STATUSES, NO_SERVICE.status])
+        const response = await http.request(request, signal, [
+          ...NOT_FOUND_STATUSES,
+          NO_SERVICE.status,
+        ])
         const isRefusal =
           response.status === NO_SERVICE.status &&
           asObject<{ code: number }>(parseJson(response.text)).code !== NO_SERVICE.code

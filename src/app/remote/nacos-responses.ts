@@ -27,7 +27,9 @@ export type RawConfigChange = Fields<
   'id' | 'opType' | 'publishType' | 'grayName' | 'srcUser' | 'srcIp' | 'modifyTime'
 >
 export type RawBeta = Fields<'betaIps'>
-export type RawImportResult = Fields<'succCount' | 'skipCount' | 'failData' | 'unrecognizedData' | 'invalidData'>
+export type RawImportResult = Fields<
+  'succCount' | 'skipCount' | 'failData' | 'unrecognizedData' | 'invalidData'
+>
 export type RawImportItem = Fields<'group' | 'dataId' | 'itemName' | 'reason'>
 
 export type RawServiceSummary = Fields<'name' | 'groupName' | 'ipCount' | 'healthyInstanceCount'>

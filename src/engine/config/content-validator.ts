@@ -85,7 +85,10 @@ export class ContentValidator {
     const outcome = await checks.check(type, after.content)
     if (typeof outcome === 'string') return
     if ((await checks.check(formerType, before.content)) !== 'good') return
-    throw new CairnError('invalid_argument', `${describeError(type, outcome)}; the published content is valid`)
+    throw new CairnError(
+      'invalid_argument',
+      `${describeError(type, outcome)}; the published content is valid`,
+    )
   }
 
   async #findError(

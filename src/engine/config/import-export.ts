@@ -26,6 +26,8 @@ import type { Audit } from '../auth/audit.ts'
 const BATCH_SIZE = 32
 /** The characters in a batch. The queue of syntax checks, which a strict namespace needs, is short. */
 const BATCH_LENGTH = 2 ** 19
+/** A reason can quote the content. */
+const REASON_LENGTH_MAX = 500
 /** The errors that concern one config. Any other, such as a failing store, ends the import. */
 const REJECTIONS: ReadonlySet<ErrorCode> = new Set(['invalid_argument', 'too_large', 'conflict'])
 
@@ -107,7 +109,7 @@ export class ConfigImportExport {
         ? 'stale'
         : this.#configs.publishIn(grant, config, publicationOf(config, onExisting), reportedUser)
     const skipped: ExportedConfig[] = []
-    for (let at = 0; at < valid.length; ) {
+    for (let at = 0; at < valid.length;) {
       const batch = takeBatch(valid.slice(at, at + (onExisting === 'abort' ? 1 : BATCH_SIZE)))
       const outcomes = await Promise.all(batch.map(publish))
       const stale = batch.filter((_, n) => outcomes[n] === 'stale')
@@ -147,7 +149,7 @@ export class ConfigImportExport {
         sorted.valid.push(config)
       } catch (error) {
         if (!(error instanceof CairnError) || !REJECTIONS.has(error.code)) throw error
-        sorted.rejected.push({ group, dataId, reason: error.message })
+        sorted.rejected.push({ group, dataId, reason: error.message.slice(0, REASON_LENGTH_MAX) })
       }
     }
     return sorted

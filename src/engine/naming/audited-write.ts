@@ -58,7 +58,11 @@ export function writeAudited<Outcome>(
  * of its import, by a deletion or by a new registration, and an import that stores it ends the mark.
  * `isInternal` is true for a bridge, whose deletions only follow the remote registry.
  */
-function markOf(change: RegistryChange, registry: Registry, isInternal: boolean): MarkChange | undefined {
+function markOf(
+  change: RegistryChange,
+  registry: Registry,
+  isInternal: boolean,
+): MarkChange | undefined {
   if (change.kind !== 'instance_put' && change.kind !== 'instance_removed') return undefined
   const after = change.kind === 'instance_put' ? change.after : undefined
   const key = change.kind === 'instance_put' ? change.after.key : change.key

@@ -1,7 +1,11 @@
 import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
-import { listEditMarks, listImportMarks, markSubjectOf } from '../../core/dns/stored/deleted-sets.ts'
+import {
+  listEditMarks,
+  listImportMarks,
+  markSubjectOf,
+} from '../../core/dns/stored/deleted-sets.ts'
 import type { DeletionMarks } from '../../core/store/deletion-marks.ts'
 import { applyEdit, type RecordEdit } from '../../core/dns/stored/edits.ts'
 import { listNotes, type ImportedFile } from '../../core/dns/stored/imported-file.ts'
@@ -268,7 +272,11 @@ export class RecordChanges {
     }
     // The keys go first, so that no update changes the zone after the final plan is made.
     const prepare = (): Promise<void> => keys.leaveZone(grant, apex)
-    return this.#writePlan(grant, options, plan, { prepare, checkOutcome, listMarks: listImportMarks })
+    return this.#writePlan(grant, options, plan, {
+      prepare,
+      checkOutcome,
+      listMarks: listImportMarks,
+    })
   }
 
   /** Imports hosts files, dnsmasq.conf and zone files. An invalid file changes nothing. */
@@ -277,7 +285,8 @@ export class RecordChanges {
     request: ImportInput & ImportOptions & WriteOptions,
   ): Promise<ImportOutcome> {
     const { store, keys, recordsMax, createBudget, deletionMarks } = this.#deps
-    const wasDeleted = (name: string, type: number): boolean => deletionMarks.has(markSubjectOf(name, type))
+    const wasDeleted = (name: string, type: number): boolean =>
+      deletionMarks.has(markSubjectOf(name, type))
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
@@ -361,7 +370,12 @@ export class RecordChanges {
       const write = async (own: typeof grant, report?: RiskReport): Promise<RecordOutcome> => {
         await prepare?.()
         const final = prepare === undefined ? planned : await this.#makePlan(grant, plan())
-        await writer.writeSteps(own, final.steps, (name) => checkName?.(final.draft, name), listMarks)
+        await writer.writeSteps(
+          own,
+          final.steps,
+          (name) => checkName?.(final.draft, name),
+          listMarks,
+        )
         return { ...final.summary, report }
       }
       if (assess === undefined) return await write(grant)

@@ -25,7 +25,10 @@ test('a restore rewinds the marks', () => {
   const marks = new DeletionMarks()
   write(marks, 'a', true)
   const later = [write(marks, 'a', false), write(marks, 'b', true)].flat()
-  apply(marks, later.map(({ key }) => ({ key, value: undefined })))
+  apply(
+    marks,
+    later.map(({ key }) => ({ key, value: undefined })),
+  )
   expect([marks.has('a'), marks.has('b')]).toEqual([true, false])
 })
 

@@ -9,19 +9,24 @@ test.each([
   ['git', ['delete b.lan']],
   [undefined, ['set b.lan 10.0.0.9', 'delete b.lan']],
   ['git', ['set b.lan 10.0.0.9', 'delete b.lan']],
-])('an import with the owner %s keeps the deletion of %j until it is forced', async (owner, lines) => {
-  const store = new MemoryStore()
-  const first = await Site.start({ store })
-  await first.import(HOSTS, { owner })
-  for (const line of lines) await first.run(line)
-  const site = await Site.start({ store })
-  expect(await site.import(HOSTS, { owner })).toMatchObject({
-    changes: [],
-    keptEdits: 1,
-    notes: ['line 2: b.lan. A was deleted in Cairn, and is not added again'],
-  })
-  expect(await site.import(HOSTS, { owner, isForce: true })).toMatchObject({ counts: { added: 1 } })
-})
+])(
+  'an import with the owner %s keeps the deletion of %j until it is forced',
+  async (owner, lines) => {
+    const store = new MemoryStore()
+    const first = await Site.start({ store })
+    await first.import(HOSTS, { owner })
+    for (const line of lines) await first.run(line)
+    const site = await Site.start({ store })
+    expect(await site.import(HOSTS, { owner })).toMatchObject({
+      changes: [],
+      keptEdits: 1,
+      notes: ['line 2: b.lan. A was deleted in Cairn, and is not added again'],
+    })
+    expect(await site.import(HOSTS, { owner, isForce: true })).toMatchObject({
+      counts: { added: 1 },
+    })
+  },
+)
 
 test('a set that an import has restored and pruned can be imported again', async () => {
   const site = await Site.start()

@@ -10,6 +10,7 @@ import { exportConfigsEndpoint } from './import-export.ts'
 import { CONFIG_V3 } from './api-version.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
+import { jsonReply } from '../cairn/json-replies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 
 /**
@@ -18,7 +19,11 @@ import { rawJsonReply } from '../messages/send.ts'
  */
 export function archiveEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   // POST, because a form can hold more IDs than a URL.
-  return [unpackEndpoint(deps), checkEndpoint(deps), exportConfigsEndpoint(deps, 'POST /configs/export', CONFIG_V3)]
+  return [
+    unpackEndpoint(deps),
+    checkEndpoint(deps),
+    exportConfigsEndpoint(deps, 'POST /configs/export', CONFIG_V3),
+  ]
 }
 
 /**
@@ -62,7 +67,7 @@ function checkEndpoint({ archives, copies, limits }: HttpDeps): AnyEndpoint {
     async handle({ file, keepsValid }, grant) {
       using _lock = ArchiveLock.acquire()
       const { configs } = await archives.unpack(requireFile(file))
-      return { invalid: await copies.findInvalid(grant, configs, keepsValid) }
+      return jsonReply({ invalid: await copies.findInvalid(grant, configs, keepsValid) })
     },
   })
 }

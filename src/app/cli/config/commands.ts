@@ -435,7 +435,8 @@ async function upload(
   }
   const leftOut = [...rejected, ...unrecognized.map((name) => ({ name, reason: whyLeftOut(name) }))]
   if (leftOut.length === 0) print([{ imported, skipped }])
-  else if (output !== 'table') print([{ imported, skipped, leftOut: leftOut.map(({ name }) => name) }])
+  else if (output !== 'table')
+    print([{ imported, skipped, leftOut: leftOut.map(({ name }) => name) }])
   else {
     print([{ imported, skipped }])
     print(leftOut.map(({ name, reason }) => ({ 'not imported': name, reason })))

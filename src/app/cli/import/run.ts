@@ -223,13 +223,17 @@ class Importer {
   }
 
   /** Asks the server which configs of an archive it would refuse. */
-  async #findInvalid(archive: Uint8Array, namespaceId: string): Promise<ArchiveCheckResponse['invalid']> {
+  async #findInvalid(
+    archive: Uint8Array,
+    namespaceId: string,
+  ): Promise<ArchiveCheckResponse['invalid']> {
     const query = { namespaceId, force: String(this.#isForced) }
     try {
       return (await this.#server.upload('POST /configs/check-archive', query, archive)).invalid
     } catch (error) {
       // Release 0.12.0 lacks the route, and an archive can exceed the limit of one request.
-      const isUncheckable = error instanceof CairnError && ['not_found', 'too_large'].includes(error.code)
+      const isUncheckable =
+        error instanceof CairnError && ['not_found', 'too_large'].includes(error.code)
       if (!isUncheckable) throw error
       this.report.warn(`the server could not check the archive before the import: ${error.message}`)
       return []

@@ -108,7 +108,12 @@ export function parseImportCommand(
     return {
       isJson,
       isForced,
-      from: { kind: 'archive', file, skipsInvalid: isOn(flags, 'skip-invalid'), namespace: toTenantId(namespace ?? '') },
+      from: {
+        kind: 'archive',
+        file,
+        skipsInvalid: isOn(flags, 'skip-invalid'),
+        namespace: toTenantId(namespace ?? ''),
+      },
     }
   }
   const serverUrl = parseServerUrl(url)

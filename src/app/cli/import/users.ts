@@ -257,7 +257,8 @@ class AccountCopier {
     for (const item of this.#initial.permissions) {
       const role = asString(item.role)
       const name = nameOf('permissions', item)
-      if (!roles.has(role) || this.#seenPermissions.has(name) || this.#translations.has(name)) continue
+      if (!roles.has(role) || this.#seenPermissions.has(name) || this.#translations.has(name))
+        continue
       const right = [role, asString(item.resource), asString(item.action)]
       this.#report.warnOfSurplus(`permission ${name}`, formatCommand('role disallow', right))
     }

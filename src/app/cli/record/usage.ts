@@ -118,9 +118,7 @@ export const RECORD_NOUN: CommandUsage<RecordVerb, RecordFlag> = defineCommand({
         domain: valueFlag('DOMAIN', "add this domain to short names, or use it as a zone's origin"),
         owner: valueFlag('LABEL', 'record LABEL as the owner of the imported records'),
         prune: switchFlag("also delete this owner's records that the files no longer list"),
-        force: switchFlag(
-          'also undo edits and deletions, and replace the records of other owners',
-        ),
+        force: switchFlag('also undo edits and deletions, and replace the records of other owners'),
         'exit-code': switchFlag('with --dry-run, exit 1 if the import would change something'),
         ...WRITE_FLAGS,
         ...YES_FLAG,

@@ -128,7 +128,9 @@ test('a permission with a regular expression is named until Cairn grants the sam
   const flags = { url: await nacos.listen(), users: 'true' }
   nacos.contents.permissions.push({ role: 'buyers', resource: 'dev:G:config/a.*', action: 'r' })
   expect((await target.run(flags)).output).toContain("cairn role allow buyers 'dev:G:config/a*' r")
-  await target.http.text('POST /cairn/v1/roles/rights?role=buyers&resource=dev:G:config/a*&action=r')
+  await target.http.text(
+    'POST /cairn/v1/roles/rights?role=buyers&resource=dev:G:config/a*&action=r',
+  )
   expect((await target.run(flags)).output).not.toContain('config/a')
 })
 

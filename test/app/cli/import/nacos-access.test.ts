@@ -35,6 +35,21 @@ test.each([true, false])(
   },
 )
 
+test('a service that Nacos 3 has removed since it was listed is no error', async () => {
+  await using nacos = new FakeNacos(3)
+  await using target = await ImportTarget.start()
+  let code = 21008
+  nacos.intercept = (url, response) =>
+    url.includes('/ns/service?') && Boolean(response.writeHead(400).end(JSON.stringify({ code })))
+  const url = await nacos.listen()
+  expect(await target.runJson({ url })).toMatchObject({ refused: [] })
+  using remote = new RemoteNacos({ url, ...LOGIN, ca: '' })
+  const read = (): Promise<unknown> => remote.read('/v3/admin/ns/service', { serviceName: 'db' })
+  await expect(read()).rejects.toMatchObject({ code: 'not_found' })
+  code = 20002
+  await expect(read()).rejects.toMatchObject({ code: 'invalid_argument' })
+})
+
 test('a bridge learns which service names are invalid in Cairn', async () => {
   await using nacos = new FakeNacos(3)
   const data = { totalCount: 1, pageItems: [{ name: '订单', groupName: 'G', ipCount: 1 }] }

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
-import { isRegexResource, translateResource } from '../../../../src/app/cli/import/regex-resources.ts'
+import {
+  isRegexResource,
+  translateResource,
+} from '../../../../src/app/cli/import/regex-resources.ts'
 
 test.each(['*', 'dev:*:*', 'dev:G:config/app.yaml', 'dev:G:config/*.yaml'])(
   '%s means the same in Cairn',

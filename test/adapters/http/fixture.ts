@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream'
+import type { ContentChecks } from '../../../src/engine/ports.ts'
 import type { FastifyInstance, InjectOptions } from 'fastify'
 import { packConfigs } from '../../../src/adapters/config-archive/pack.ts'
 import { unpackConfigs } from '../../../src/adapters/config-archive/unpack.ts'
@@ -146,6 +147,7 @@ export class HttpFixture implements AsyncDisposable {
     store: DurableStore = new MemoryStore(),
     copy: MemoryEphemeralStore = new MemoryEphemeralStore(),
     clock: SimClock = new SimClock(),
+    checks?: ContentChecks,
   ) {
     this.clock = clock
     this.prober = new SimProber(clock)
@@ -161,6 +163,7 @@ export class HttpFixture implements AsyncDisposable {
         telemetry,
         store,
         copy,
+        ...(checks && { checks }),
         rng: new SeededRng(1),
         prober: this.prober,
         passwords: new SimPasswords(),

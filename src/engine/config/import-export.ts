@@ -24,7 +24,7 @@ import type { Audit } from '../auth/audit.ts'
 
 /** Number of configs published concurrently, so that the store can batch the writes. */
 const BATCH_SIZE = 32
-/** The characters in a batch. The queue of syntax checks, which a strict namespace needs, is short. */
+/** The characters in a batch, which must fit into the queue of a strict namespace's checks. */
 const BATCH_LENGTH = 2 ** 19
 /** A reason can quote the content. */
 const REASON_LENGTH_MAX = 500

@@ -55,7 +55,7 @@ export function writeAudited<Outcome>(
 
 /**
  * Returns what a later import must know of a change. An instance is marked when it loses the digest
- * of its import, by a deletion or by a new registration, and an import that stores it ends the mark.
+ * of its import, by a deletion or by a new registration. An import that stores it ends the mark.
  * `isInternal` is true for a bridge, whose deletions only follow the remote registry.
  */
 function markOf(

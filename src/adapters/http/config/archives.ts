@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream'
-import type { UnpackResponse } from '../../../api/configs.ts'
+import type { ArchiveCheckResponse, UnpackResponse } from '../../../api/configs.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../../core/config/exported-config.ts'
 import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
@@ -10,7 +10,6 @@ import { exportConfigsEndpoint } from './import-export.ts'
 import { CONFIG_V3 } from './api-version.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
-import { jsonReply } from '../cairn/json-replies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 
 /**
@@ -67,7 +66,8 @@ function checkEndpoint({ archives, copies, limits }: HttpDeps): AnyEndpoint {
     async handle({ file, keepsValid }, grant) {
       using _lock = ArchiveLock.acquire()
       const { configs } = await archives.unpack(requireFile(file))
-      return jsonReply({ invalid: await copies.findInvalid(grant, configs, keepsValid) })
+      const invalid = await copies.findInvalid(grant, configs, keepsValid)
+      return rawJsonReply(JSON.stringify({ invalid } satisfies ArchiveCheckResponse))
     },
   })
 }

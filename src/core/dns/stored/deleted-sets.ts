@@ -20,7 +20,7 @@ function needsMark(before: RecordSet, after: RecordSet | undefined): boolean {
   return before.owner === undefined ? !isEditedSet(before) : after === undefined
 }
 
-/** Ends the marks of the sets that an import stores, takes over or prunes, or that go with a zone. */
+/** Ends the marks of the sets that an import stores or prunes, or that go with their zone. */
 export function listImportMarks(draft: RecordDraft): readonly MarkChange[] {
   return [...draft.names].flatMap(([name, { before, after }]) => {
     const stored = after?.sets.filter((set) => !isEditedSet(set)) ?? []

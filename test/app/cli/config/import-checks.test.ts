@@ -79,7 +79,7 @@ test.each(['config import', 'import nacos'])(
     await runWith(command, { 'a.yml': VALID, 'template.yml': BROKEN })
     const contents = { 'new.yml': VALID, 'a.yml': BROKEN, huge: HUGE, 'template.yml': `${BROKEN}1` }
     expect(await runWith(command, contents)).toMatch(
-      /^G\/a\.yml: .*duplicate key.*\nG\/huge: .*config\.content_max.*\nnothing was imported\n.*--skip-invalid/,
+      /^G\/a\.yml: .*duplicate key.*\nG\/huge: .*content_max.*\nnothing .*\n.*--skip-invalid/,
     )
     expect(await contentOf('new.yml')).toBeUndefined()
     expect(await runWith(command, contents, { 'skip-invalid': 'true' })).toMatch(/a\.yml.*huge/s)

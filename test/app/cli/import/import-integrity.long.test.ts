@@ -153,10 +153,13 @@ describe('instances', () => {
   test('resumes a service whose cluster was written but whose instances were not', async () => {
     await using nacos = new FakeNacos(2)
     const url = await nacos.listen()
+    const hosts = nacos.contents.services.get('db') ?? []
+    const ephemeralOnly = hosts.filter(({ ephemeral }) => ephemeral)
+    nacos.contents.services.set('db', ephemeralOnly)
     await run({ url })
-    const instance = `${DB}&ip=10.1.0.1&port=5432&clusterName=c1&ephemeral=false`
-    expect(await target.text(`DELETE /nacos/v1/ns/instance?${instance}`)).toBe('ok')
-    expect(await runJson({ url })).toMatchObject({ result: 0, complete: true })
+    nacos.contents.services.set('db', hosts)
+    const added = ['instance dev/G@@db 10.1.0.1:5432 in c1']
+    expect(await runJson({ url })).toMatchObject({ result: 0, complete: true, added })
   })
 
   test('an instance that Nacos no longer has is reported and kept', async () => {

@@ -37,6 +37,10 @@ afterEach(async () => {
   rmSync(dir, { recursive: true })
 })
 
+function waitForSignal(): Promise<true> {
+  return Promise.withResolvers<true>().promise
+}
+
 /** Imports an archive with these contents, and returns the command's output or its error. */
 async function runWith(command: string, contents: Flags, flags: Flags = {}): Promise<string> {
   const zip = new ZipFile()
@@ -46,7 +50,6 @@ async function runWith(command: string, contents: Flags, flags: Flags = {}): Pro
   writeFileSync(file, await buffer(zip.outputStream))
   let output = ''
   const write = (text: string): void => void (output += text)
-  const waitForSignal = (): Promise<true> => Promise.withResolvers<true>().promise
   const context = { url, write, writeStderr: write, waitForSignal }
   const run = (): Promise<number> => {
     if (command === 'import nacos') {

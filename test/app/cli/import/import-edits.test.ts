@@ -106,7 +106,8 @@ test('a repeated import names an instance that it adds', async () => {
   const flags = { url: await nacos.listen() }
   expect(await target.runJson(flags)).toMatchObject({ added: [] })
   const hosts = nacos.contents.services.get('db') ?? []
-  nacos.contents.services.set('db', [...hosts, ...hosts.map((host) => ({ ...host, port: 1 }))])
+  const [first] = hosts
+  if (first !== undefined) nacos.contents.services.set('db', [...hosts, { ...first, port: 1 }])
   const { output } = await target.run(flags)
   expect(output).toContain('also in Nacos:\n  instance dev/G@@db 10.1.0.1:1 in c1\n\n')
 })

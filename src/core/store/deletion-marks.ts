@@ -16,7 +16,7 @@ import { sha256 } from '../../kernel/hash.ts'
 import { asStrings, parseRecordJson, requireNumber } from '../../kernel/json.ts'
 import type { EntryChange } from './write.ts'
 
-export const DELETION_MARK_PREFIX = 'import-deleted/'
+const DELETION_MARK_PREFIX = 'import-deleted/'
 export const MARK_SLOTS = 5_000
 const MARKS_PER_SLOT = 50
 /** A store write has little room beside its caller's entries. Further changes are not recorded. */

@@ -135,7 +135,7 @@ export class RecordWriter {
   }
 }
 
-export interface ZoneAudit {
+interface ZoneAudit {
   readonly operation: 'zone_set' | 'zone_removed'
   readonly subject: string
 }

@@ -67,7 +67,8 @@ function checkEndpoint({ archives, copies, limits }: HttpDeps): AnyEndpoint {
       using _lock = ArchiveLock.acquire()
       const { configs } = await archives.unpack(requireFile(file))
       const invalid = await copies.findInvalid(grant, configs, keepsValid)
-      return rawJsonReply(JSON.stringify({ invalid } satisfies ArchiveCheckResponse))
+      const body = JSON.stringify({ invalid } satisfies ArchiveCheckResponse)
+      return { ...rawJsonReply(body), body }
     },
   })
 }

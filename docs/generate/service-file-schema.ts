@@ -51,7 +51,7 @@ function propertiesOf(
 function typeRule(type: CheckerType): JsonObject {
   const options: readonly string[] = optionsOf(type)
   const files = [...FILE_OPTIONS.keys()].filter((key) => {
-    return options.includes(FILE_OPTIONS.get(key) ?? '')
+    return options.includes(FILE_OPTIONS.get(key)?.option ?? '')
   })
   const name = anyCase(type === 'POSTGRES' ? 'postgres(ql)?' : type.toLowerCase())
   return {
@@ -61,8 +61,9 @@ function typeRule(type: CheckerType): JsonObject {
 }
 
 function checkSchema(): JsonObject {
-  const files = [...FILE_OPTIONS].map(([key, option]) => {
-    const description = `A file that holds the option ${option}, relative to this file.`
+  const files = [...FILE_OPTIONS].map(([key, { option, header }]) => {
+    const content = header === undefined ? `the option ${option}` : `the header ${header}`
+    const description = `A file that holds ${content}, relative to this file.`
     return [key, { description, type: 'string', minLength: 1 }]
   })
   // The list is for completion. The rules of the types reject other names.

@@ -97,6 +97,6 @@ export interface ExportResponse {
 export interface DefinitionResponse {
   /** The service's table in a service file. */
   readonly definition: Readonly<Record<string, unknown>>
-  /** Describes each password, and each value that a definition cannot express. */
+  /** Describes each secret, and each value that a definition cannot express. */
   readonly omitted: readonly string[]
 }

@@ -390,8 +390,9 @@ export interface CheckTestResponse {
 }
 
 export interface CheckSettingJson {
-  /** The check's type and options, without the password. Null if no check is set. */
+  /** The check's type and options, without its secrets. Null if no check is set. */
   readonly check: { readonly type: string; readonly [option: string]: unknown } | null
+  /** True if the check has a password, or the header `Authorization` or `Cookie`. */
   readonly hasPassword: boolean
 }
 

@@ -327,6 +327,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       // The tables from which pages take their options and texts.
       'src/core/registry/check-failures.ts',
       'src/core/registry/checkers/check-options.ts',
+      'src/core/registry/checkers/secret-headers.ts',
       'src/core/registry/checkers/check-types.ts',
       'src/core/registry/policy-keys.ts',
       'src/core/registry/instance.ts',

@@ -1,5 +1,6 @@
 import { ORIGIN_KEY } from '../../core/bridge/remote-instance.ts'
 import { parsePath } from '../../core/registry/checkers/check-options.ts'
+import { HIDDEN_VALUE, isSecretHeader } from '../../core/registry/checkers/secret-headers.ts'
 import { asObjects, asObject, parseJson, asString } from '../../kernel/json.ts'
 import { parseConfigType } from '../../core/nacos/parse-config.ts'
 import type { Form } from './api-client.ts'
@@ -113,11 +114,21 @@ function normalizeChecker(checker: unknown): unknown {
   return path === undefined ? checker : { ...asObject(checker), path }
 }
 
-/** Blanks the health check password in a cluster form, as Cairn does in its responses. */
+/** Hides the password and the secret headers in a cluster form, as Cairn does in its responses. */
 export function withoutPassword(cluster: Form): Form {
   const { healthChecker = '' } = cluster
   const redacted = healthChecker.replace(/"pwd":"(?:[^"\\]|\\.)*"/, '"pwd":""')
-  return { ...cluster, healthChecker: redacted }
+  return { ...cluster, healthChecker: withHiddenHeaders(redacted) }
+}
+
+function withHiddenHeaders(healthChecker: string): string {
+  const checker = asObject<{ readonly headers?: unknown }>(parseJson(healthChecker))
+  if (typeof checker.headers !== 'string') return healthChecker
+  const pieces = checker.headers.split('|').map((piece) => {
+    const [, name = '', value = ''] = /^([^:]*):(.*)$/.exec(piece.trim()) ?? []
+    return isSecretHeader([name, value]) ? `${name}:${HIDDEN_VALUE}` : piece
+  })
+  return sortedJson({ ...checker, headers: pieces.join('|') })
 }
 
 export function hasChecks(cluster: Form): boolean {

@@ -70,6 +70,8 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   imported: '$1 由桥接 $2 导入，请在远端注册中心修改。',
   mirrored: '此配置由桥接同步，请在 $1 修改。',
   name_taken: '此域名已被其他服务使用，请换一个名称。',
+  encrypted: '此配置已加密，新内容将以明文存储，因此未发布。',
+  needs_header: '请重新输入请求头 $1 的值。',
   needs_password: '修改 TLS 选项时需要重新输入密码。',
   no_role_route: '此服务没有按角色选择实例的路由。',
   patroni_leads: '主库由 Patroni 决定，请使用 patronictl switchover。',

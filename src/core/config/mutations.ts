@@ -1,4 +1,5 @@
 import type { Millis } from '../../kernel/brand.ts'
+import { CairnError } from '../../kernel/errors.ts'
 import type { BridgeName } from '../registry/ids.ts'
 import type { ImportMode } from '../registry/import-mode.ts'
 import { deferDetails, promotedDetails } from './details.ts'
@@ -26,10 +27,12 @@ export interface ConfigPublication {
   /** Empty for a gray release that takes the type of the formal release. */
   readonly type: string
   /**
-   * The key for encrypted content. Undefined when importing a config export, which omits keys. In
-   * that case the existing key is kept if the content is unchanged.
+   * The key for encrypted content. Undefined when importing a config export, which omits keys.
+   * Unchanged content keeps its key if the publication has none. See `dataKeyOf`.
    */
   readonly encryptedDataKey: string | undefined
+  /** Set if the publication is forced, so that plain text may replace encrypted content. */
+  readonly allowsPlainText?: boolean | undefined
   readonly details: Partial<Omit<ConfigDetails, 'app' | 'labels'>>
   readonly app: string | undefined
   readonly labels: readonly string[] | undefined
@@ -54,7 +57,10 @@ export interface ConfigPublication {
 }
 
 /** A request to make a beta or tagged release the formal release. */
-export interface Promotion extends Pick<ConfigPublication, 'expectedMd5' | 'message'> {
+export interface Promotion extends Pick<
+  ConfigPublication,
+  'expectedMd5' | 'message' | 'allowsPlainText'
+> {
   readonly channel: ReleaseChannel
   /** The MD5 that the promoted release must have. Undefined skips the check. */
   readonly md5: string | undefined
@@ -67,15 +73,18 @@ export interface Promotion extends Pick<ConfigPublication, 'expectedMd5' | 'mess
 /** Returns the publication that carries out a promotion. */
 export function promotedPublication(
   gray: { readonly config: Config; readonly release: Release; readonly content: string },
-  { channel, expectedMd5, message, merged }: Promotion,
+  { channel, expectedMd5, message, merged, allowsPlainText }: Promotion,
 ): ConfigPublication {
   const { type, encryptedDataKey, version } = gray.release
+  const content = merged?.content ?? gray.content
   return {
     channel: FORMAL,
     addresses: [],
-    content: merged?.content ?? gray.content,
+    content,
     type: merged?.type || type,
-    encryptedDataKey,
+    // A data key belongs to one ciphertext, and would make merged plain text pass for encrypted.
+    encryptedDataKey: content === gray.content ? encryptedDataKey : '',
+    allowsPlainText,
     details: {},
     app: undefined,
     labels: undefined,
@@ -100,6 +109,40 @@ export interface ConfigMutation {
   readonly version: ConfigHistoryEntry
 }
 
+/**
+ * Returns the data key of a new release. A tool that reads ciphertext and writes it back does not
+ * know of the key, and no client could decrypt the content without it, so the key is kept. Only a
+ * bridge's copy has exactly the key of its original.
+ */
+function dataKeyOf(input: ConfigPublication, md5: string, before: Release | undefined): string {
+  const ownKey = before?.md5 === md5 ? before.encryptedDataKey : ''
+  if (input.copiedFrom !== undefined) return input.encryptedDataKey ?? ownKey
+  return input.encryptedDataKey || ownKey
+}
+
+/**
+ * Throws if content without a data key would take the place of encrypted content, because the
+ * history and the backups would then keep the secret. `replaced` has the releases that the clients
+ * of the new one may have got so far: the same gray release, or the formal release.
+ *
+ * A bridge is exempt. Its remote registry has already made the change, and a refusal would only
+ * leave the copy outdated.
+ */
+function checkPlainText(
+  { dataId }: ConfigRef,
+  { allowsPlainText, copiedFrom }: ConfigPublication,
+  replaced: readonly (Release | undefined)[],
+): void {
+  if (allowsPlainText === true || copiedFrom !== undefined) return
+  if (!replaced.some((release) => release?.encryptedDataKey)) return
+  const problem = `${dataId} is encrypted, and the new content has no data key, so nothing was published`
+  const remedy =
+    'publish it from a client with the encryption plugin; to store plain text, send force=true ' +
+    'over HTTP, or delete the config first'
+  throw new CairnError('conflict', `${problem}: ${remedy}`, { reason: 'encrypted' })
+}
+
+/** Decides a publication. Throws `conflict` if it would replace encrypted content unasked. */
 export function publishRelease(
   current: Config | undefined,
   ref: ConfigRef,
@@ -110,9 +153,9 @@ export function publishRelease(
   const { channel, expectedMd5, message } = input
   const type = input.type || (current?.formal?.type ?? 'text')
   const before = releaseOf(current, channel)
-  const ownKey = before?.md5 === digest.md5 ? before.encryptedDataKey : ''
-  const { encryptedDataKey = ownKey } = input
+  const encryptedDataKey = dataKeyOf(input, digest.md5, before)
   if (expectedMd5 !== undefined && expectedMd5 !== (before?.md5 ?? '')) return 'stale'
+  if (encryptedDataKey === '') checkPlainText(ref, input, [before, current?.formal])
   const { id, number, at, author } = meta
   const { md5, bytes } = digest
   const wasEncrypted = [before, current?.formal].some(isMeantToBeEncrypted)

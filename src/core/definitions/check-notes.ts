@@ -1,7 +1,7 @@
 import { checkToJson } from '../registry/checkers/check-json.ts'
 import { ROLE_TYPE_NAMES } from '../registry/checkers/check-types.ts'
 import { passwordWarning } from '../registry/checkers/check-warnings.ts'
-import { passwordOf } from '../registry/checkers/checker.ts'
+import { secretOf } from '../registry/checkers/checker.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { usesRoles } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
@@ -11,7 +11,7 @@ export function checkNotes(settings: ServiceSettings): readonly string[] {
   const own = [...settings.clusters.values()].map(({ checker }) => checker)
   const checkers = settings.check === undefined ? own : [settings.check, ...own]
   const notes = new Set(
-    checkers.flatMap((each) => passwordWarning(checkToJson(each), passwordOf(each) !== '') ?? []),
+    checkers.flatMap((each) => passwordWarning(checkToJson(each), secretOf(each) !== '') ?? []),
   )
   if (!usesRoles(settings)) {
     const hasMaxLag = checkers.some((checker) => 'maxLagMs' in checker)

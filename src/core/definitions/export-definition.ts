@@ -4,7 +4,8 @@ import type { JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { CHECK_PORT_KEY, parseCheckPort } from '../registry/check-port.ts'
 import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
-import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
+import { headersOf, type Checker } from '../registry/checkers/checker.ts'
+import { isSecretHeader } from '../registry/checkers/secret-headers.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../registry/ids.ts'
 import {
@@ -48,7 +49,10 @@ export function exportDefinition(
       omitted.push(`${policyName(key)}, which has options that are invalid in a file`)
       return undefined
     }
-    if (passwordOf(checker) !== '') omitted.push(`the password of ${policyName(key)}`)
+    if ('password' in checker && checker.password !== '')
+      omitted.push(`the password of ${policyName(key)}`)
+    for (const [name] of headersOf(checker).filter(isSecretHeader))
+      omitted.push(`the value of the header ${name} of ${policyName(key)}`)
     return json
   }
   const listed = instances.list.filter((instance) => {

@@ -3,6 +3,7 @@ import { CairnError, invalid } from '../../kernel/errors.ts'
 import { findRejectedMetadata } from '../routing/metadata-errors.ts'
 import { findSelectorWarnings, rejectNewNegation } from '../routing/selector-warnings.ts'
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
+import { isGivenSecret, isHiddenHeader } from '../registry/checkers/secret-headers.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
 import {
   DRAIN_KEY,
@@ -22,7 +23,8 @@ import {
   metadataPolicyKey,
   policyKeyOf,
   policyName,
-  policyPassword,
+  policySecret,
+  withStoredHeaders,
   policyValue,
   removePolicy,
   ROUTE_POLICY_KEY,
@@ -235,9 +237,11 @@ class Planner {
       const after = isOverruled ? settings : setPolicy(settings, entry)
       const from = policyValue(settings, key)
       const to = policyValue(after, key)
-      const isNewPassword = policyPassword(settings, key) !== policyPassword(after, key)
+      const isNewPassword = policySecret(settings, key) !== policySecret(after, key)
       const isChanged = isNewPassword || JSON.stringify(from) !== JSON.stringify(to)
-      if (isChanged || owner !== undefined) this.#claim(entry, isNewPassword)
+      // An export that is applied again must claim the same value as the file with the real header.
+      const declared = withStoredHeaders(entry, settings, isHiddenHeader)
+      if (isChanged || owner !== undefined) this.#claim(declared, isNewPassword)
       if (!isChanged) continue
       settings = after
       const action = from === undefined ? 'add' : 'change'
@@ -249,13 +253,21 @@ class Planner {
     return this.#withOwners(settings)
   }
 
-  /** Replaces a reader's password with the stored one, so that the plan cannot confirm a guess. */
+  /** Replaces a reader's secret with the stored one, so that the plan cannot confirm a guess. */
   #withoutGuess(entry: PolicyEntry, settings: ServiceSettings): PolicyEntry {
     if (this.#request.isReadOnly !== true || entry.kind !== 'check') return entry
     const key = policyKeyOf(entry)
-    const password = policyPassword(settings, key)
+    const password = policySecret(settings, key)
     const { checker } = entry.input
-    if (password === '' || !('password' in checker) || checker.password === '') return entry
+    if (password === '') return entry
+    if ('headers' in checker) {
+      if (!checker.headers.some(isGivenSecret)) return entry
+      this.#notes.push(
+        `comparing the secret headers of ${policyName(key)} requires write permission`,
+      )
+      return withStoredHeaders(entry, settings, isGivenSecret)
+    }
+    if (!('password' in checker) || checker.password === '') return entry
     this.#notes.push(`comparing the password of ${policyName(key)} requires write permission`)
     return { ...entry, input: { ...entry.input, checker: { ...checker, password } } }
   }

@@ -1,7 +1,7 @@
 /** Tells which parts of a service's policy a change touches. */
 import { isRoutingKey } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
-import { checkPolicyKey, policyPassword, policyValue } from './policy.ts'
+import { checkPolicyKey, policySecret, policyValue } from './policy.ts'
 
 /** Returns true if the service's names select other metadata after a change. */
 export function changesRouting(before: ServiceSettings, after: ServiceSettings): boolean {
@@ -18,5 +18,5 @@ export function changesChecks(before: ServiceSettings, after: ServiceSettings): 
 }
 
 function describeCheck(settings: ServiceSettings, key: string): string {
-  return JSON.stringify([policyValue(settings, key), policyPassword(settings, key)])
+  return JSON.stringify([policyValue(settings, key), policySecret(settings, key)])
 }

@@ -1,7 +1,8 @@
 import { md5 } from '../../kernel/hash.ts'
-import { checkToJson } from '../registry/checkers/check-json.ts'
+import { checkToDigestInput, checkToJson } from '../registry/checkers/check-json.ts'
 import { setCheck } from '../registry/checkers/check-updates.ts'
-import { passwordOf, type Checker } from '../registry/checkers/checker.ts'
+import { headersOf, secretOf, type Checker } from '../registry/checkers/checker.ts'
+import { withStoredValues, type CheckHeaders } from '../registry/checkers/secret-headers.ts'
 import { ownCheckerOf } from '../registry/clusters.ts'
 import { parseClusterName, type ClusterName } from '../registry/ids.ts'
 import { ROUTE_KEY } from '../registry/routing.ts'
@@ -40,7 +41,7 @@ export function policyName(key: string): string {
   return key === CHECK ? 'check' : `clusters.${key.slice(CHECK.length)}.check`
 }
 
-/** Returns the value of a policy key without any password, or undefined if it is not set. */
+/** Returns the value of a policy key without any secret, or undefined if it is not set. */
 export function policyValue(settings: ServiceSettings, key: string): unknown {
   if (key.startsWith(METADATA)) return settings.metadata.get(key.slice(METADATA.length))
   if (key === 'threshold') return settings.protectThreshold || undefined
@@ -48,14 +49,30 @@ export function policyValue(settings: ServiceSettings, key: string): unknown {
   return checker && checkToJson(checker)
 }
 
-/** Returns the password of a check, or '' if the key has none. */
-export function policyPassword(settings: ServiceSettings, key: string): string {
-  return passwordOf(checkerAt(settings, key))
+/** Returns the secret of a check, or '' if the key has none. */
+export function policySecret(settings: ServiceSettings, key: string): string {
+  return secretOf(checkerAt(settings, key))
 }
 
-/** Returns a short digest that identifies the declared value. It does not cover passwords. */
+/** Gives the headers of a declared check that `isReplaced` selects their values in `settings`. */
+export function withStoredHeaders(
+  entry: PolicyEntry,
+  settings: ServiceSettings,
+  isReplaced: (header: CheckHeaders[number]) => boolean,
+): PolicyEntry {
+  if (entry.kind !== 'check' || !('headers' in entry.input.checker)) return entry
+  const { checker } = entry.input
+  const stored = headersOf(checkerAt(settings, policyKeyOf(entry)))
+  const headers = withStoredValues(checker.headers, stored, isReplaced)
+  return { ...entry, input: { ...entry.input, checker: { ...checker, headers } } }
+}
+
+/**
+ * Returns a short digest that identifies the declared value. It does not cover passwords. It does
+ * cover secret headers, as the stored digests of 0.12.0 do, so no response may contain it.
+ */
 export function digestOf(entry: PolicyEntry): string {
-  const value = entry.kind === 'check' ? checkToJson(entry.input.checker) : entry.value
+  const value = entry.kind === 'check' ? checkToDigestInput(entry.input.checker) : entry.value
   return md5(JSON.stringify(value)).slice(0, 12)
 }
 

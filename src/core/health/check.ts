@@ -1,7 +1,7 @@
 import { isTimeoutFailure } from '../registry/check-failures.ts'
 import { chooseCheckPort } from '../registry/check-port.ts'
 import { checkTypeOf, type CheckerType } from '../registry/checkers/check-types.ts'
-import { isSameChecker, passwordOf, type Checker } from '../registry/checkers/checker.ts'
+import { isSameChecker, secretOf, type Checker } from '../registry/checkers/checker.ts'
 import { checkerOf, checkPortOf, needsActiveChecks } from '../registry/clusters.ts'
 import type { Host, Port } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
@@ -154,7 +154,7 @@ export function healthCheckOf(
   const needsCheck = isImported ? isUnverified : needsActiveChecks(instance, settings)
   if (!needsCheck) return undefined
   const effective = checkerOf(settings, instance.cluster)
-  const checker = isImported ? withoutPassword(effective.checker) : effective.checker
+  const checker = isImported ? withoutSecret(effective.checker) : effective.checker
   const port = chooseCheckPort(instance, effective.checker.type, checkPortOf(effective))
   if (checker.type === 'NONE' || port === 0) return undefined
   const reportsRole = usesRoles(settings)
@@ -173,11 +173,11 @@ export function isLeftUnhealthy(instance: Instance, settings: ServiceSettings): 
 }
 
 /**
- * Replaces a check that has a password, other than MySQL's, with a TCP check. The users of a remote
+ * Replaces a check that has a secret, other than MySQL's, with a TCP check. The users of a remote
  * registry choose the addresses of imported instances, and need no permission on this server.
  */
-function withoutPassword(checker: Checker): Checker {
-  if (checker.type === 'MYSQL' || passwordOf(checker) === '') return checker
+function withoutSecret(checker: Checker): Checker {
+  if (checker.type === 'MYSQL' || secretOf(checker) === '') return checker
   const options = Object.entries(checker).filter(([name]) => COMMON_FIELDS.has(name))
   return { ...Object.fromEntries(options), type: 'TCP' }
 }

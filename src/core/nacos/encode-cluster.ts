@@ -1,5 +1,6 @@
 import { checkToJson } from '../registry/checkers/check-json.ts'
 import { nacosTypeOf, type Checker } from '../registry/checkers/checker.ts'
+import { hideSecretHeaders } from '../registry/checkers/secret-headers.ts'
 import { checkerOf, DEFAULT_CLUSTER_SETTINGS } from '../registry/clusters.ts'
 import type { ClusterName } from '../registry/ids.ts'
 import type { ServiceSettings } from '../registry/state.ts'
@@ -12,7 +13,7 @@ export function clusterJson(name: ClusterName, settings: ServiceSettings): strin
   return `"healthChecker":${healthChecker},"metadata":${metadataJson(metadata)}`
 }
 
-/** Returns a check in Nacos' JSON format, without the password. */
+/** Returns a check in Nacos' JSON format, without its password and the values of secret headers. */
 function checkerToJson(checker: Checker): object {
   const { interval, timeout, rise, fall } = checkToJson(checker)
   return { type: nacosTypeOf(checker), ...nacosFields(checker), interval, timeout, rise, fall }
@@ -23,7 +24,9 @@ function nacosFields(checker: Checker): object {
   if (checker.type !== 'HTTP' && checker.type !== 'HTTPS') return {}
   return {
     path: checker.path,
-    headers: checker.headers.map((header) => header.join(':')).join('|'),
+    headers: hideSecretHeaders(checker.headers)
+      .map((header) => header.join(':'))
+      .join('|'),
     expectedResponseCode: checker.expected,
     tls: checker.type === 'HTTPS' || undefined,
   }

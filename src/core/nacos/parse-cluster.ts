@@ -5,6 +5,7 @@ import { CHECK_OPTIONS, parsePath } from '../registry/checkers/check-options.ts'
 import type { OptionName } from '../registry/checkers/check-types.ts'
 import type { NacosClusterUpdate } from '../registry/checkers/check-updates.ts'
 import type { Checker } from '../registry/checkers/checker.ts'
+import { isHiddenHeader } from '../registry/checkers/secret-headers.ts'
 import { parseClusterName, parsePort, type ClusterName } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
 import { CHECKER_TEMPLATES } from './encode-cluster.ts'
@@ -107,9 +108,12 @@ function parseHeaders(text: string): Checker<'HTTP'>['headers'] | undefined {
   const headers: (readonly [string, string])[] = []
   for (const piece of text.split('|')) {
     if (piece === '') continue
-    const match = /^([\w!#$%&'*+.^`~-]+):([\t -~]*)$/.exec(piece.trim())
+    const match = /^([\w!#$%&'*+.^`~-]+):(.*)$/.exec(piece.trim())
     if (match === null) return undefined
-    headers.push([match[1] ?? '', (match[2] ?? '').trim()])
+    const [, name = '', value = ''] = match
+    const header = [name, value.trim()] as const
+    if (!/^[\t -~]*$/.test(value) && !isHiddenHeader(header)) return undefined
+    headers.push(header)
   }
   return headers
 }

@@ -1,6 +1,6 @@
 import { validateMetadata, type MetadataLimits } from '../../core/nacos/parse-metadata.ts'
 import { setCheck, type CheckChange } from '../../core/registry/checkers/check-updates.ts'
-import { passwordOf } from '../../core/registry/checkers/checker.ts'
+import { secretOf } from '../../core/registry/checkers/checker.ts'
 import { isSameMetadata, type Metadata } from '../../core/registry/instance.ts'
 import { serviceNotFound } from '../../core/registry/not-found.ts'
 import {
@@ -35,7 +35,7 @@ export interface PolicyOutcome {
 
 export function toPolicyEdit(naming: Naming, edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
   return {
-    password: passwordOf(edit.check?.input?.checker),
+    password: secretOf(edit.check?.input?.checker),
     intend: (service) => ({ editSettings: () => editPolicy(service, edit).settings }),
     async write(grant) {
       const service = naming.find(grant)
@@ -61,7 +61,7 @@ export function toServiceCreation(
   specs: readonly InstanceSpec[],
 ): ServiceEdit<PolicyOutcome> {
   return {
-    password: passwordOf(edit.check?.input?.checker),
+    password: secretOf(edit.check?.input?.checker),
     intend(service) {
       // Otherwise the check would be tried on the instances of somebody else's service.
       if (naming.find(requester) !== undefined) throw serviceExists(service.ref)

@@ -13,7 +13,7 @@ export interface ServiceEdit<Outcome> {
    * ephemeral, the edit needs no quorum.
    */
   readonly addresses?: readonly InstanceAddress[] | undefined
-  /** The password that the request sends with a new check. */
+  /** The secret that the request sends with a new check. See `secretOf`. */
   readonly password?: string | undefined
   /**
    * Describes the edit of the service as it is now. A missing service is passed as an empty one.

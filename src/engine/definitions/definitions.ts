@@ -12,7 +12,7 @@ import { isLeftUnhealthy } from '../../core/health/check.ts'
 import { operatorHealth } from '../../core/health/health-precedence.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import { removal, type RegistryChange } from '../../core/registry/changes.ts'
-import { passwordOf } from '../../core/registry/checkers/checker.ts'
+import { secretOf } from '../../core/registry/checkers/checker.ts'
 import { withoutDrains } from '../../core/registry/drain-marks.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, OwnInstance } from '../../core/registry/instance.ts'
@@ -112,7 +112,7 @@ export class Definitions {
       triesGainers: !hasRoles && !isAbandoned,
       takenNames: movedNames.map((name) => (name === ref.name ? undefined : name)),
       givenPasswords: (request.definition?.policy ?? []).flatMap((entry) =>
-        entry.kind === 'check' ? passwordOf(entry.input.checker) : [],
+        entry.kind === 'check' ? secretOf(entry.input.checker) : [],
       ),
       movedNames,
       notes: [

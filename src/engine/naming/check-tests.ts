@@ -4,7 +4,7 @@ import type { CheckResult } from '../../core/health/check-log.ts'
 import { checkTimeoutMs, healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
 import type { CheckInput } from '../../core/registry/checkers/check-json.ts'
 import { setCheck } from '../../core/registry/checkers/check-updates.ts'
-import { passwordOf, type Checker } from '../../core/registry/checkers/checker.ts'
+import { secretOf, type Checker } from '../../core/registry/checkers/checker.ts'
 import { ownCheckerOf } from '../../core/registry/clusters.ts'
 import type { ClusterName } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -54,7 +54,7 @@ interface Deps {
 
 /**
  * Runs a health check once without storing it. A test changes no health or role, and sends a stored
- * password only to the addresses that the stored check connects to.
+ * secret only to the addresses that the stored check connects to.
  */
 export class CheckTests {
   readonly #deps: Deps
@@ -115,10 +115,11 @@ function listTargets(
 ): readonly (Address & { readonly check: HealthCheck })[] {
   const { settings, checker = input.checker } = setCheck(before, cluster, input)
   if (checker.type === 'NONE') throw invalid('a check of type none cannot be tested')
-  const usesStoredPassword = !input.hasPassword && passwordOf(checker) !== ''
+  const usesStoredPassword = !input.hasPassword && secretOf(checker) !== ''
   const isRedirected = address !== undefined || checker.port !== checkerAt(before, cluster)?.port
   if (usesStoredPassword && isRedirected) {
-    throw invalid('to test another address or port, send the password again')
+    const secret = 'headers' in checker ? 'secret headers' : 'password'
+    throw invalid(`to test another address or port, send the ${secret} again`)
   }
   if (address !== undefined) {
     const port = checker.port ?? address.port

@@ -14,7 +14,7 @@ export interface Forecast extends ServiceChange {
   readonly triesGainers: boolean
   /** The names that the service takes over from other services. */
   readonly takenNames: readonly NameLabel[]
-  /** The check passwords that the request itself contains, as opposed to stored ones. */
+  /** The secrets of checks that the request itself contains, as opposed to stored ones. */
   readonly givenPasswords: readonly string[]
 }
 

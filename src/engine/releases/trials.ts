@@ -13,7 +13,7 @@ import {
   type HealthCheck,
 } from '../../core/health/check.ts'
 import { isNotAllowed, type Finding } from '../../core/health/opinions.ts'
-import { passwordOf } from '../../core/registry/checkers/checker.ts'
+import { secretOf } from '../../core/registry/checkers/checker.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { formatAddress } from '../../kernel/address.ts'
 import type { Action } from '../auth/actions.ts'
@@ -149,7 +149,7 @@ export class Trials {
   #logOnce(grant: Grant<Action>, { ref, candidate, trial: { check } }: DueTrial): void {
     if (!candidate.isNew && !candidate.hasUnsavedCheck) return
     const { checker, ip, port } = check
-    const address = passwordOf(checker) === '' ? '' : ` ${formatAddress(ip, port)}`
+    const address = secretOf(checker) === '' ? '' : ` ${formatAddress(ip, port)}`
     const subject = `${ref.namespace}/${ref.group}/${ref.name}${address}`
     if (this.#logged.has(subject)) return
     this.#logged.add(subject)
@@ -167,7 +167,7 @@ function idOf(ref: ServiceRef, { instance }: RolloutCandidate): string {
  * when the files change the check's port and omit its password. `CheckTests` has the same rule.
  */
 function redirectsPassword({ check, savedCheck }: RolloutCandidate, forecast: Forecast): boolean {
-  const password = passwordOf(check?.checker)
+  const password = secretOf(check?.checker)
   if (password === '' || forecast.givenPasswords.includes(password)) return false
-  return savedCheck?.port !== check?.port || passwordOf(savedCheck?.checker) !== password
+  return savedCheck?.port !== check?.port || secretOf(savedCheck?.checker) !== password
 }

@@ -19,7 +19,7 @@ import {
   parseCheck,
   type CheckInput,
 } from '../../../core/registry/checkers/check-json.ts'
-import { passwordOf, type Checker } from '../../../core/registry/checkers/checker.ts'
+import { secretOf, type Checker } from '../../../core/registry/checkers/checker.ts'
 import { ownCheckerOf } from '../../../core/registry/clusters.ts'
 import { parseClusterName, parseHost, parsePort } from '../../../core/registry/ids.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
@@ -133,7 +133,7 @@ function updateEndpoint(
         check(checkSettingToJson(stored))
       }
       const edit: ServiceEdit<CheckUpdate> = {
-        password: passwordOf(input?.checker),
+        password: secretOf(input?.checker),
         intend({ settings }) {
           checkUnchanged(settings)
           return { editSettings: (before) => setCheck(before, cluster, input).settings }
@@ -243,7 +243,7 @@ function checkSettingToJson(
   checker: Checker | undefined,
 ): Pick<CheckUpdateResponse, 'check' | 'hasPassword'> {
   const check = checker === undefined ? null : checkToJson(checker)
-  return { check, hasPassword: passwordOf(checker) !== '' }
+  return { check, hasPassword: secretOf(checker) !== '' }
 }
 
 function settingsToJson(

@@ -64,6 +64,7 @@ function promoteEndpoint({ configs }: HttpDeps): AnyEndpoint {
       promotion: {
         ...parsePromotion(request.params, request.header('casmd5')),
         isForced: booleanParam(request.params, 'force', false),
+        allowsPlainText: booleanParam(request.params, 'force', false),
       },
       author: parseAuthor(request.params),
       check: parseConfigPrecondition(request.params, FORMAL),
@@ -87,7 +88,12 @@ function mergeEndpoint({ configs, limits }: HttpDeps): AnyEndpoint {
       const promotion = parsePromotion(params, request.header('casmd5'))
       return {
         config,
-        promotion: { ...promotion, merged, isForced: true },
+        promotion: {
+          ...promotion,
+          merged,
+          isForced: true,
+          allowsPlainText: booleanParam(params, 'force', false),
+        },
         author: parseAuthor(params),
         check: parseConfigPrecondition(params, FORMAL),
       }

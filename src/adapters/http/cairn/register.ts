@@ -10,7 +10,7 @@ import { parsePrecondition } from '../precondition.ts'
 import { registeredSpelling } from '../../../core/nacos/find-instance.ts'
 import { PENDING_HEALTH } from '../../../core/health/health-precedence.ts'
 import { setCheck } from '../../../core/registry/checkers/check-updates.ts'
-import { passwordOf } from '../../../core/registry/checkers/checker.ts'
+import { secretOf } from '../../../core/registry/checkers/checker.ts'
 import { instanceKey } from '../../../core/registry/ids.ts'
 import type { Instance } from '../../../core/registry/instance.ts'
 import { withValues, type IntendedChange } from '../../../core/routing/impact.ts'
@@ -44,7 +44,7 @@ export function persistentInstanceEndpoint(deps: HttpDeps): AnyEndpoint {
         return { ...instance, ip, pending: flags.isPending || isChecked || undefined }
       }
       const result = await guardedChanges.editService(grant, begin('other'), {
-        password: passwordOf(check?.input?.checker),
+        password: secretOf(check?.input?.checker),
         intend(service) {
           const intent = intendRegistration(toSpec())
           precondition({ exists: intent.added.every(({ key }) => service.instances.get(key)) })

@@ -35,6 +35,7 @@ export function publishConfigEndpoint(
       const publication = {
         ...parsePublication(params, headers, dialect),
         importMode: parseImportMode(params),
+        allowsPlainText: booleanParam(params, 'force', false),
         promotesDetails: booleanParam(params, 'promoteDetails', false),
       }
       const check = parseConfigPrecondition(params, publication.channel)

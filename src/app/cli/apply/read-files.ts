@@ -13,7 +13,14 @@ import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 import { parseToml, type SettingsError, type TomlFile } from '../../settings/toml.ts'
-import { FILE_OPTIONS, readOptionFile } from '../services/check-spec.ts'
+import {
+  describeFileTarget,
+  FILE_OPTIONS,
+  hasFileTarget,
+  readOptionFile,
+  withFileContent,
+  withoutFileOptions,
+} from '../services/check-spec.ts'
 import { readText } from '../read-text.ts'
 import { findFiles } from './find-files.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
@@ -159,17 +166,18 @@ class ServiceFile {
   }
 
   #withCheckFiles(parent: KeyPath, table: JsonObject): JsonObject {
-    if (!isTable(table['check'])) return table
-    const check = new Map(Object.entries(table['check']))
-    for (const [key, option] of FILE_OPTIONS) {
-      const name = check.get(key)
-      if (!check.delete(key)) continue
+    const written = table['check']
+    if (!isTable(written)) return table
+    let check = withoutFileOptions(written)
+    for (const [key, target] of FILE_OPTIONS) {
+      if (!(key in written)) continue
       const path = [...parent, 'check', key]
-      if (check.has(option)) this.#fail(path, `set either ${option} or ${key}`)
-      const content = this.#readReferencedFile(path, name)
-      if (content !== undefined) check.set(option, content)
+      if (hasFileTarget(check, target))
+        this.#fail(path, `set either ${describeFileTarget(target)} or ${key}`)
+      const content = this.#readReferencedFile(path, written[key])
+      if (content !== undefined) check = withFileContent(check, target, content)
     }
-    return { ...table, check: Object.fromEntries(check) }
+    return { ...table, check }
   }
 
   #readReferencedFile(path: KeyPath, name: unknown): string | undefined {

@@ -37,7 +37,9 @@ function shorten(line: string): string {
 function formatDifference(difference: DifferenceJson): string {
   const { action, kind, name, from, to, passwordChanged } = difference
   const subject = `${SIGNS[action]} ${kind === 'owner' ? 'owner ' : ''}${name}`
-  const password = passwordChanged === true ? ['new password'] : []
+  const hasHeaders = [from, to].some((check) => isTable(check) && 'headers' in check)
+  const secret = hasHeaders ? 'secret headers changed' : 'new password'
+  const password = passwordChanged === true ? [secret] : []
   const value = to ?? from
   if (value === undefined || (kind === 'instance' && action === 'remove')) return subject
   let details: readonly string[]

@@ -75,8 +75,8 @@ export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
     identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
   },
   notes: `  Prints the policy and the persistent instances in the format of cairn apply,
-  without check passwords. PATTERN is a DNS name or any part of a service name;
-  * matches any text.
+  without the secrets of checks. PATTERN is a DNS name or any part of a service
+  name; * matches any text.
 `,
 })
 

@@ -29,7 +29,7 @@ import { CONTENT_TYPES } from '../../../core/nacos/parse-config.ts'
 import { editContent } from './editor.ts'
 import { checkSyntax } from './syntax.ts'
 import { DeliveryWait } from './delivery.ts'
-import { refusePlainText, warnOfPlainText } from './plain-text.ts'
+import { forceParam, refusePlainText, warnOfPlainText } from './plain-text.ts'
 import type {
   RawConfig,
   RawConfigDetails,
@@ -332,7 +332,7 @@ async function publish(
   const subject = { dataId, published: before, draft: form }
   const warning = file === undefined ? '' : await checkSyntax(context, { ...subject, file })
   await context.delivery?.begin(content)
-  await api.post('config', form, casMd5 === '' ? {} : { casMd5 })
+  await api.post('config', { ...form, ...forceParam(args) }, casMd5 === '' ? {} : { casMd5 })
   const published = await requireConfig(api, dataId)
   print([rowOf(published)])
   const isSame = casMd5 === published.md5 && existing.type === published.type

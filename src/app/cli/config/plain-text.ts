@@ -3,9 +3,10 @@
  * encryption plugin can encrypt, so a command stores a secret as it is given, and the history and
  * the backups then keep it. A `cipher-` config that is new, or already plain, only gets a warning.
  *
- * Nacos' API accepts plain text, so the command decides, as it does for syntax errors.
+ * The server refuses such a write too. The command asks first, because a server of 0.12.0 does not.
  */
 import { asString } from '../../../kernel/json.ts'
+import type { Form } from '../../remote/api-client.ts'
 import { isCipherId } from '../../remote/encrypted-configs.ts'
 import { warn } from '../changes.ts'
 import { RiskError } from '../exit-codes.ts'
@@ -22,6 +23,11 @@ export function refusePlainText({ isForced }: Pick<ConfigArgs, 'isForced'>, data
       'Nothing was published. To keep the config encrypted, publish it from a Nacos client with ' +
       'the encryption plugin. To store plain text anyway, add --force.',
   )
+}
+
+/** Returns the parameter with which the server accepts what `refusePlainText` has let pass. */
+export function forceParam({ isForced }: Pick<ConfigArgs, 'isForced'>): Form {
+  return isForced ? { force: 'true' } : {}
 }
 
 /** Warns if a config that was published without a data key had one before, or should have one. */

@@ -1,7 +1,7 @@
 import { parseCheck } from '../../../core/registry/checkers/check-json.ts'
 import { CHECK_OPTIONS, isOptionName } from '../../../core/registry/checkers/check-options.ts'
 import { invalid } from '../../../kernel/errors.ts'
-import { isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
+import { asObject, isObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import { readText } from '../read-text.ts'
 
@@ -12,28 +12,64 @@ const OPTION_FILE_MEBIBYTES_MAX = 4
 /** A check in the API's form, whose values have not been validated. */
 export type RawCheck = { readonly [Name in 'type' | keyof typeof CHECK_OPTIONS]?: unknown }
 
-/** Maps each option that names a file to the option that takes the file's content. */
-export const FILE_OPTIONS: ReadonlyMap<string, string> = new Map([
-  ['password_file', 'password'],
-  ['ca_file', 'ca'],
+/** Where the content of a file goes: into an option, or into one header of the option `headers`. */
+export interface FileTarget {
+  readonly option: string
+  readonly header?: string
+}
+
+/** The options that name a file. */
+export const FILE_OPTIONS: ReadonlyMap<string, FileTarget> = new Map([
+  ['password_file', { option: 'password' }],
+  ['ca_file', { option: 'ca' }],
+  ['authorization_file', { option: 'headers', header: 'Authorization' }],
+  ['cookie_file', { option: 'headers', header: 'Cookie' }],
 ])
+
+/** Returns true if a check already has the value that a file would provide. */
+export function hasFileTarget(check: JsonObject, { option, header }: FileTarget): boolean {
+  if (header === undefined) return option in check
+  const names = Object.keys(asObject(check[option]))
+  return names.some((name) => name.toLowerCase() === header.toLowerCase())
+}
+
+export function describeFileTarget({ option, header }: FileTarget): string {
+  return header === undefined ? option : `the header ${header}`
+}
+
+/** Returns a check with the content of a file. Invalid `headers` stay, for the parser to report. */
+export function withFileContent(
+  check: JsonObject,
+  { option, header }: FileTarget,
+  content: string,
+): JsonObject {
+  if (header === undefined) return { ...check, [option]: content }
+  const headers = check[option] ?? {}
+  if (!isObject(headers) || Array.isArray(headers)) return check
+  return { ...check, [option]: { ...headers, [header]: content } }
+}
 
 /** Throws `invalid_argument` if a check is invalid. Reads no files. */
 export function validateCheckSpec(text: string): void {
-  const options = Object.entries(parseSpec(text))
-  parseCheck(Object.fromEntries(options.filter(([name]) => !FILE_OPTIONS.has(name))))
+  parseCheck(withoutFileOptions(parseSpec(text)))
+}
+
+export function withoutFileOptions(check: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(check).filter(([name]) => !FILE_OPTIONS.has(name)))
 }
 
 /** Returns a check in the API's form, with the content of the files that it names. */
 export function readCheckSpec(text: string): JsonObject {
-  const options = Object.entries(parseSpec(text)).map(([name, value]) => {
-    const option = FILE_OPTIONS.get(name)
-    if (option === undefined) return [name, value]
-    const content = readOptionFile(String(value))
+  const spec = parseSpec(text)
+  let check = withoutFileOptions(spec)
+  for (const [key, target] of FILE_OPTIONS) {
+    if (!(key in spec)) continue
+    if (target.header !== undefined && hasFileTarget(check, target))
+      throw invalid(`set either ${describeFileTarget(target)} or ${key}`)
+    const content = readOptionFile(String(spec[key]))
     if (typeof content !== 'string') throw invalid(`${content.where}: ${content.what}`)
-    return [option, content]
-  })
-  const check: JsonObject = Object.fromEntries(options)
+    check = withFileContent(check, target, content)
+  }
   parseCheck(check)
   return check
 }

@@ -34,6 +34,11 @@ function paramsOf(configId: ConfigIdParams, { target: { tag } }: GrayRelease): A
   return { ...configId, ...(tag === undefined ? { beta: true } : { tag }) }
 }
 
+/** Returns true if promoting replaces encrypted content with plain text, as the dialog warns. */
+function dropsDataKey({ gray, published }: Promotion): boolean {
+  return Boolean(published?.encryptedDataKey) && gray.encryptedDataKey === ''
+}
+
 /** Returns true if a gray release was overtaken, and can be merged with the later change. */
 function isMergeable({ isOvertaken, base, gray, published }: Promotion): boolean {
   return isOvertaken && [base, gray, published].every((text) => text?.encryptedDataKey === '')
@@ -87,9 +92,7 @@ export function PromoteDialog({ editor, loaded, onClose }: Props) {
       <p>
         {texts.promoteText} {grayReleasesOf(editor.config).length > 1 && texts.othersContinue}
       </p>
-      {Boolean(published?.encryptedDataKey) && gray.encryptedDataKey === '' && (
-        <p class="note warn">{plainTextReason}</p>
-      )}
+      {dropsDataKey(promotion) && <p class="note warn">{plainTextReason}</p>}
       {isOvertaken && <OvertakenNote {...promotion} parts={parts} />}
       {parts !== undefined && (
         <div class="conflict">
@@ -184,7 +187,9 @@ async function promote(
       ...paramsOf(configId, release),
       md5: gray.md5,
       expected: JSON.stringify({ revision }),
-      ...(merged === undefined ? { force: isOvertaken } : { content, type }),
+      ...(merged === undefined
+        ? { force: isOvertaken || dropsDataKey(promotion) }
+        : { content, type }),
     },
     { headers: { casmd5: published?.md5 ?? NO_MD5 } },
   )

@@ -28,6 +28,7 @@ import {
 import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
+import { lacksEncryption } from './use-syntax-check.ts'
 
 /** Asks before a draft replaces a format or a detail that somebody else has set meanwhile. */
 export async function confirmCollisions(draft: ConfigDraft): Promise<boolean> {
@@ -50,6 +51,7 @@ export async function formOf(
     type,
     message,
     encryptedDataKey: dataKeyOf(draft),
+    allowsPlainText: lacksEncryption(configId.dataId, draft),
     about: draftDetailsOf(draft, keptDetailsOf(base, history?.versions ?? [])),
     expected: { revision: base.revision },
     expectedMd5: base.md5,

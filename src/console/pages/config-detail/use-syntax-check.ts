@@ -68,7 +68,8 @@ export async function confirmContent(
   return confirmDialog({ title, text, confirmText: texts.publishAnyway })
 }
 
-function lacksEncryption(dataId: string, draft: ConfigDraft): boolean {
+/** Returns true if `confirmContent` asks whether to publish a draft as plain text. */
+export function lacksEncryption(dataId: string, draft: ConfigDraft): boolean {
   const isSecret = dataId.startsWith('cipher-') || Boolean(draft.base.encryptedDataKey)
   return isSecret && dataKeyOf(draft) === ''
 }

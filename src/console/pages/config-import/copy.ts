@@ -107,6 +107,8 @@ async function copy(
   await postConfig(configId, {
     ...after,
     encryptedDataKey: published.encryptedDataKey || ownKey,
+    // The page has asked, and `expected` ensures that the target is still the one it asked about.
+    allowsPlainText: true,
     message,
     expected: { revision: compared.target },
     expectedMd5: before.published?.md5 ?? '',

@@ -21,6 +21,8 @@ export interface ConfigPublishForm {
   readonly content: string
   readonly type: string
   readonly encryptedDataKey: string
+  /** True if the user has agreed that plain text replaces encrypted content. */
+  readonly allowsPlainText?: boolean
   /** All details that the config is to have. */
   readonly about: ConfigAbout | undefined
   /** The change message shown in the history. */
@@ -80,6 +82,7 @@ export async function postConfig(
     content,
     type,
     encryptedDataKey,
+    force: input.allowsPlainText || undefined,
     changeMessage: message,
     desc: about?.description,
     use: about?.use,

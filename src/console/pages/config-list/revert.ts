@@ -42,7 +42,14 @@ export async function revertConfig(
   }
   const about = (restoresDetails ? before.about : (currentAbout ?? before.about)) ?? undefined
   const condition = { expected: { revision }, expectedMd5: published?.md5 ?? '' }
-  await postConfig(configId, { ...before.published, about, message, ...condition })
+  // If the undo restores plain text, that text is already in the history.
+  await postConfig(configId, {
+    ...before.published,
+    about,
+    message,
+    ...condition,
+    allowsPlainText: true,
+  })
 }
 
 function differ(a: ConfigAbout | null, b: ConfigAbout | null): boolean {
@@ -59,6 +66,7 @@ export async function restartGrayReleases(
     const { about, revision } = await fetchConfig(configId)
     await postConfig(configId, {
       ...release,
+      allowsPlainText: true,
       about: { ...(about ?? before.about ?? NO_DETAILS), ...release.pendingAbout },
       expected: { revision },
       expectedMd5: '',

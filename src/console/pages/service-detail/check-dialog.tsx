@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks'
 import type { CheckSettingJson, CheckTestResponse, ServiceResponse } from '../../../api/services.ts'
+import { HIDDEN_VALUE } from '../../../core/registry/checkers/secret-headers.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
@@ -7,7 +8,14 @@ import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import { CheckFields } from './check-fields.tsx'
-import { fieldsOf, toCheck, toCheckForm, type Check } from './check-form.ts'
+import {
+  fieldsOf,
+  hasSecretHeader,
+  hasStoredPassword,
+  toCheck,
+  toCheckForm,
+  type Check,
+} from './check-form.ts'
 import { CheckResult } from './check-results.tsx'
 import { checkTexts } from './check-texts.ts'
 import { describeInvalidField, rejectInvalidField } from './check-validation.ts'
@@ -47,7 +55,8 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   const edited = toCheck(form, stored.check)
   const isSameLogin = edited.type === stored.check?.type && edited['user'] === stored.check['user']
   const isTyped = 'password' in edited
-  const mayKeep = stored.hasPassword && isSameLogin && !isTyped
+  const hasLogin = hasStoredPassword(stored)
+  const mayKeep = hasLogin && isSameLogin && !isTyped
   const check = mayKeep && isPasswordRemoved ? { ...edited, password: '' } : edited
   const keepsPassword = mayKeep && !isPasswordRemoved
   const edit = useEdit<CheckSettingJson, unknown>(stored, {
@@ -96,10 +105,14 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
           onChange={setPasswordRemoved}
         />
       )}
-      {stored.hasPassword && !keepsPassword && (
+      {hasLogin && !keepsPassword && (
         <p class="note warn">{isTyped ? texts.replacesPassword : texts.losesPassword}</p>
       )}
-      <PasswordWarning check={check} hasPassword={isTyped || keepsPassword} />
+      {hasSecretHeader(stored.check) && <p class="note">{texts.hiddenHeaders(HIDDEN_VALUE)}</p>}
+      <PasswordWarning
+        check={check}
+        hasPassword={isTyped || keepsPassword || hasSecretHeader(check)}
+      />
       {form.type !== 'none' && <CheckTest {...{ params, check }} needsRole={service.usesRoles} />}
     </FormDialog>
   )
@@ -108,7 +121,9 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
 /** Returns a check's options as the form would submit them, so that only edits count as changes. */
 function toFields({ check, hasPassword }: CheckSettingJson): Readonly<Record<string, unknown>> {
   const options = check === null ? {} : toCheck(toCheckForm(check), check)
-  return hasPassword ? { ...options, hasPassword: checkTexts().stored } : options
+  return hasStoredPassword({ check, hasPassword })
+    ? { ...options, hasPassword: checkTexts().stored }
+    : options
 }
 
 async function fetchCheck({ clusterName, ...serviceId }: ApiParams): Promise<CheckSettingJson> {
@@ -131,7 +146,7 @@ async function saveCheck(
     if (await toastOnError(restoreCheck(expecting(params, saved), from))) toast(texts.restored)
     refetch()
   }
-  // A replaced password cannot be read back, so that change has no undo.
+  // A replaced secret cannot be read back, so that change has no undo.
   toast(texts.saved, from.hasPassword && saved.passwordChanged ? undefined : () => void undo())
 }
 

@@ -5,6 +5,7 @@ import {
   TYPES_BY_NAME,
   type OptionName,
 } from '../../../core/registry/checkers/check-types.ts'
+import { isSecretHeader } from '../../../core/registry/checkers/secret-headers.ts'
 
 export type Check = NonNullable<CheckSettingJson['check']>
 
@@ -15,6 +16,17 @@ export type CheckForm = { readonly type: string } & { readonly [Option in Option
 export function fieldsOf(type: string): readonly OptionName[] {
   const row = TYPES_BY_NAME.get(type)
   return row === undefined || type === 'none' ? [] : [...row.options, ...COMMON_OPTIONS]
+}
+
+/** Returns true if a check's secret is the option `password`, as opposed to a header. */
+export function hasStoredPassword({ check, hasPassword }: CheckSettingJson): boolean {
+  return hasPassword && check?.['headers'] === undefined
+}
+
+export function hasSecretHeader(check: Check | null): boolean {
+  const headers = check?.['headers']
+  if (typeof headers !== 'object' || headers === null) return false
+  return Object.entries(headers).some(([name, value]) => isSecretHeader([name, String(value)]))
 }
 
 export function isFlag(name: OptionName): boolean {

@@ -46,13 +46,15 @@ export const checkTexts = defineTexts(
     reset: 'Reset',
     resetTitle: 'Reset this health check?',
     resetText: (isCluster: boolean): string =>
-      'The options and any stored password are deleted. ' +
+      'The options and any stored secret are deleted. ' +
       (isCluster ? "The cluster then uses the service's check." : 'The default TCP check applies.'),
     wasReset: 'Health check reset.',
     saved: 'Health check saved.',
     restored: 'Health check restored.',
     stored: 'stored',
     keepsPassword: 'unchanged',
+    hiddenHeaders: (mark: string) =>
+      `Leave ${mark} in a header to keep its stored value. Replacing or deleting it cannot be undone.`,
     removePassword: 'Delete the stored password',
     losesPassword: 'Saving deletes the stored password. This cannot be undone.',
     replacesPassword: 'Saving replaces the stored password. This cannot be undone.',
@@ -118,6 +120,8 @@ export const checkTexts = defineTexts(
     restored: '健康检查已恢复。',
     stored: '已保存',
     keepsPassword: '保持不变',
+    hiddenHeaders: (mark: string) =>
+      `保留请求头中的 ${mark} 即沿用已存储的值。替换或删除后无法撤销。`,
     removePassword: '删除已保存的密码',
     losesPassword: '保存后将删除已保存的密码，且无法撤销。',
     replacesPassword: '保存后将替换已保存的密码，且无法撤销。',

@@ -11,7 +11,12 @@ import { CheckboxField, SelectField, ThresholdField } from '../service-detail/fo
 import { PRIMARY_ROUTE } from '../service-detail/routing-form.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
 import { CheckFields } from '../service-detail/check-fields.tsx'
-import { toCheck, toCheckForm, type CheckForm } from '../service-detail/check-form.ts'
+import {
+  hasSecretHeader,
+  toCheck,
+  toCheckForm,
+  type CheckForm,
+} from '../service-detail/check-form.ts'
 import { checkTexts } from '../service-detail/check-texts.ts'
 import { rejectInvalidField } from '../service-detail/check-validation.ts'
 import type { ServiceIdParams } from '../service-detail/instance-params.ts'
@@ -105,7 +110,7 @@ function NewCheck(props: CheckProps) {
         onSelect={(type) => onChange({ type })}
       />
       {form.type !== 'tcp' && <CheckFields {...props} keepsPassword={false} />}
-      <PasswordWarning check={check} hasPassword={'password' in check} />
+      <PasswordWarning check={check} hasPassword={'password' in check || hasSecretHeader(check)} />
     </>
   )
 }

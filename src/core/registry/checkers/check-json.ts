@@ -2,7 +2,8 @@ import { invalid } from '../../../kernel/errors.ts'
 import { asString, isObject, type JsonObject } from '../../../kernel/json.ts'
 import { CHECK_OPTIONS } from './check-options.ts'
 import { CHECK_TYPE_NAMES, checkTypeOf, isCheckerType, optionsOf } from './check-types.ts'
-import type { Checker } from './checker.ts'
+import { headersOf, type Checker } from './checker.ts'
+import { hideSecretHeaders, isHiddenHeader } from './secret-headers.ts'
 import { loadChecker } from './stored-checker.ts'
 
 // Cairn's own JSON form of a health check, such as `{"type":"https","interval":"5s"}`.
@@ -19,7 +20,10 @@ export const CHECKER_FIELDS: ReadonlySet<string> = new Set([
 /** A check as a client sent it. */
 export interface CheckInput {
   readonly checker: Checker
-  /** False if the client omitted the password, so that the stored one may be kept. */
+  /**
+   * False if the client omitted the password, or sent a secret header as `HIDDEN_VALUE`, so that
+   * the stored secret may be kept.
+   */
   readonly hasPassword: boolean
   /** True if the check comes with one instance's registration, and must not start on others. */
   readonly keepsScope?: boolean
@@ -34,7 +38,8 @@ export function parseCheck(json: unknown): CheckInput {
   if (!isCheckerType(type)) throw invalid(`the check type must be one of ${CHECK_TYPE_NAMES}`)
   const fields = parseCheckOptions(type, options)
   const checker = loadChecker({ type, ...fields, ...derivedFields(type, fields) })
-  return { checker, hasPassword: 'password' in fields }
+  const hasAllHeaders = 'headers' in checker && !headersOf(checker).some(isHiddenHeader)
+  return { checker, hasPassword: 'password' in fields || hasAllHeaders }
 }
 
 /** Parses options of a check type, and returns them under the property names of `Checker`. */
@@ -55,8 +60,19 @@ export function parseCheckOptions(type: Checker['type'], options: JsonObject): J
   return Object.fromEntries(entries)
 }
 
-/** Returns a check's JSON form, without the password and without options that are not set. */
-export function checkToJson(checker: Checker): JsonObject & { readonly type: string } {
+type CheckJson = JsonObject & { readonly type: string }
+
+/**
+ * Returns a check's JSON form, without the password, the values of secret headers and the options
+ * that are not set.
+ */
+export function checkToJson(checker: Checker): CheckJson {
+  if (!('headers' in checker)) return checkToDigestInput(checker)
+  return checkToDigestInput({ ...checker, headers: hideSecretHeaders(checker.headers) })
+}
+
+/** Like `checkToJson`, but with the values of secret headers. The result must never be shown. */
+export function checkToDigestInput(checker: Checker): CheckJson {
   const fields: JsonObject = { ...checker }
   const json: Record<string, unknown> = {}
   for (const name of optionsOf(checker.type)) {

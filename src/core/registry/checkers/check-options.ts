@@ -5,6 +5,7 @@ import type { Gated } from '../features.ts'
 import { parseCertificates } from './certificates.ts'
 import type { OptionName } from './check-types.ts'
 import { MAX_LAG_MAX_MS, type CheckerField } from './checker.ts'
+import { isHiddenHeader } from './secret-headers.ts'
 
 /** The highest `rise` and `fall` of a check. */
 const STREAK_MAX = 10
@@ -134,7 +135,8 @@ function parseHeaders(value: unknown): readonly (readonly [string, string])[] | 
   if (!isObject(value) || Array.isArray(value)) return undefined
   const headers: [string, string][] = []
   for (const [name, content] of Object.entries(value)) {
-    if (typeof content !== 'string' || !HEADER_VALUE.test(content)) return undefined
+    if (typeof content !== 'string') return undefined
+    if (!HEADER_VALUE.test(content) && !isHiddenHeader([name, content.trim()])) return undefined
     if (!HEADER_NAME.test(name) || headers.length === HEADERS_MAX) return undefined
     headers.push([name, content.trim()])
   }

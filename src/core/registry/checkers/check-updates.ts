@@ -10,7 +10,15 @@ import {
 import type { ClusterName } from '../ids.ts'
 import type { ServiceSettings } from '../state.ts'
 import { CHECKER_FIELDS, type CheckInput } from './check-json.ts'
-import { coversAll, isSameChecker, nacosTypeOf, passwordOf, type Checker } from './checker.ts'
+import {
+  coversAll,
+  headersOf,
+  isSameChecker,
+  nacosTypeOf,
+  secretOf,
+  type Checker,
+} from './checker.ts'
+import { isHiddenHeader, withStoredValues } from './secret-headers.ts'
 import { loadChecker } from './stored-checker.ts'
 
 // How a write through Cairn's or Nacos' API changes the health checks of a service.
@@ -37,7 +45,7 @@ export function setCheck(
   const replaced = existing ?? before.check
   const wasOnAll = replaced !== undefined && coversAll(replaced)
   const checker = input && withScope(replaceChecker(input, existing), existing, input, wasOnAll)
-  const result = { checker, isPasswordChanged: passwordOf(checker) !== passwordOf(existing) }
+  const result = { checker, isPasswordChanged: secretOf(checker) !== secretOf(existing) }
   if (isSameChecker(checker, existing)) return { ...result, settings: before }
   if (cluster === undefined) return { ...result, settings: { ...before, check: checker } }
   const clusters = new Map(before.clusters)
@@ -47,7 +55,8 @@ export function setCheck(
   return { ...result, settings: { ...before, clusters } }
 }
 
-function replaceChecker({ checker, hasPassword }: CheckInput, existing?: Checker): Checker {
+function replaceChecker({ checker: given, hasPassword }: CheckInput, existing?: Checker): Checker {
+  const checker = hasPassword ? given : withKeptHeaders(given, existing)
   if (checker.type !== existing?.type) return checker
   const ofNewerVersion = Object.entries(existing).filter(([name]) => !CHECKER_FIELDS.has(name))
   const password = hasPassword ? {} : keptPassword(checker, existing)
@@ -84,13 +93,40 @@ function withScope(
  */
 function keptPassword(input: Checker, existing: Checker): JsonObject {
   const [after, before]: [JsonObject, JsonObject] = [{ ...input }, { ...existing }]
-  const password = passwordOf(existing)
+  const password = 'password' in existing ? existing.password : ''
   if (password === '' || after['user'] !== before['user']) return {}
-  if (['tls', 'verify', 'ca', 'serverName'].every((name) => after[name] === before[name])) {
-    return { password }
-  }
+  if (hasSameTls(input, existing)) return { password }
   const message = "to change a health check's TLS options, send the password again"
   throw invalid(message, { reason: 'needs_password' })
+}
+
+/**
+ * Puts the stored values into the headers that an update sends as `HIDDEN_VALUE`. Throws if there
+ * is no such value, because the check would fail on every instance without it. As for a password,
+ * it also throws if the update changes the TLS options, unless the stored check has no TLS to lose.
+ */
+function withKeptHeaders(input: Checker, existing: Checker | undefined): Checker {
+  if (!('headers' in input)) return input
+  const hidden = input.headers.find(isHiddenHeader)
+  if (hidden === undefined) return input
+  const headers = withStoredValues(input.headers, headersOf(existing), isHiddenHeader)
+  const missing = headers.find(isHiddenHeader)
+  if (missing !== undefined) {
+    const [name] = missing
+    const problem = `the check's header ${name} is hidden, and no value is stored for it`
+    const remedy = `send the value, for example with ${name.toLowerCase()}_file`
+    throw invalid(`${problem}: ${remedy}`, { reason: 'needs_header', values: [name] })
+  }
+  if (existing?.type === 'HTTPS' && !hasSameTls(input, existing)) {
+    const message = `to change a health check's TLS options, send the header ${hidden[0]} again`
+    throw invalid(message, { reason: 'needs_header', values: [hidden[0]] })
+  }
+  return { ...input, headers }
+}
+
+function hasSameTls(input: Checker, existing: Checker): boolean {
+  const [after, before]: [JsonObject, JsonObject] = [{ ...input }, { ...existing }]
+  return ['type', 'tls', 'verify', 'ca', 'serverName'].every((name) => after[name] === before[name])
 }
 
 /** Stores the port as Nacos' check port, which MySQL checks ignore, so they keep their own. */
@@ -125,7 +161,7 @@ export function updateNacosCluster(
 ): ServiceSettings {
   const { checkPort, metadata } = update
   const current = checkerOf(before, name)
-  const merged = mergeNacosChecker(update, current.checker)
+  const merged = withKeptHeaders(mergeNacosChecker(update, current.checker), current.checker)
   const isSamePort = checkPort === (current.checker.port ?? current.checkPort)
   let after = { ...(before.clusters.get(name) ?? DEFAULT_CLUSTER_SETTINGS), metadata }
   if (!isSamePort || !isSameChecker(merged, current.checker)) {

@@ -1,5 +1,6 @@
 import type { Port } from '../ids.ts'
 import type { CheckerType, OptionName } from './check-types.ts'
+import { isSecretHeader, type CheckHeaders } from './secret-headers.ts'
 
 /** The largest value of `maxLagMs`. */
 export const MAX_LAG_MAX_MS = 3_600_000
@@ -29,7 +30,7 @@ interface CheckerFields extends TlsOptions {
   readonly allInstances?: boolean
   /** The request path, including any query string. It is empty or starts with a slash. */
   readonly path: string
-  readonly headers: readonly (readonly [name: string, value: string])[]
+  readonly headers: CheckHeaders
   /** The HTTP status of a healthy instance, or the lowest one if `statuses` is set. */
   readonly expected: number
   /** Several statuses or classes of statuses, such as `204` and `3xx`. See `isExpectedStatus`. */
@@ -105,9 +106,22 @@ export function nacosTypeOf({ type }: Checker): 'TCP' | 'HTTP' | 'MYSQL' | 'NONE
   return type === 'MYSQL' || type === 'NONE' ? type : 'TCP'
 }
 
-/** Returns a check's password, or '' if it has none. */
-export function passwordOf(checker: Checker | undefined): string {
-  return checker !== undefined && 'password' in checker ? checker.password : ''
+/**
+ * Returns what no response may show of a check, or '' if it has no secret. That is its password, or
+ * its secret headers as one text, which is only good for comparing.
+ */
+export function secretOf(checker: Checker | undefined): string {
+  if (checker !== undefined && 'password' in checker) return checker.password
+  const headers = headersOf(checker).filter(isSecretHeader)
+  return headers
+    .map(([name, value]) => `${name.toLowerCase()}:${value}`)
+    .toSorted()
+    .join('\n')
+}
+
+/** Returns a check's request headers. Only HTTP and HTTPS checks have any. */
+export function headersOf(checker: Checker | undefined): CheckHeaders {
+  return checker !== undefined && 'headers' in checker ? checker.headers : []
 }
 
 /** Compares two checks by value, regardless of the order of their properties. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { DEFAULT_HTTP_LIMITS } from '../../../../src/adapters/http/dependencies.ts'
 import { parseRoleName } from '../../../../src/core/auth/ids.ts'
 import { parseRight } from '../../../../src/core/auth/permissions.ts'
-import { passwordOf } from '../../../../src/core/registry/checkers/checker.ts'
+import { secretOf } from '../../../../src/core/registry/checkers/checker.ts'
 import { parseBridgeName, parseHost, instanceKey } from '../../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../../src/core/registry/instance.ts'
 import { usesRoles } from '../../../../src/core/registry/routing.ts'
@@ -110,7 +110,7 @@ test('a password is compared by the server, and an omitted password is kept', as
   ])
   const check = { type: 'postgres', user: 'monitor', interval: '2s' }
   expect(await http.apply({ check })).toEqual(['change check'])
-  expect(passwordOf(http.service?.settings.check)).toBe('secret2')
+  expect(secretOf(http.service?.settings.check)).toBe('secret2')
 })
 
 test('an export reproduces even the invalid values that Nacos clients stored', async () => {

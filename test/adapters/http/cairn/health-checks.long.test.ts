@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { passwordOf } from '../../../../src/core/registry/checkers/checker.ts'
+import { secretOf } from '../../../../src/core/registry/checkers/checker.ts'
 import { checkerOf } from '../../../../src/core/registry/clusters.ts'
 import { DEFAULT_CLUSTER } from '../../../../src/core/registry/ids.ts'
 import {
@@ -48,7 +48,7 @@ class Fixture extends HttpFixture {
   }
 
   get password(): string {
-    return passwordOf(checkerOf(this.settings, DEFAULT_CLUSTER).checker)
+    return secretOf(checkerOf(this.settings, DEFAULT_CLUSTER).checker)
   }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest'
 import { ANONYMOUS, parseAccountName, parseRoleName } from '../../../../src/core/auth/ids.ts'
-import { passwordOf } from '../../../../src/core/registry/checkers/checker.ts'
+import { secretOf } from '../../../../src/core/registry/checkers/checker.ts'
 import { parseHost, parsePort } from '../../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { asObjects, type JsonObject } from '../../../../src/kernel/json.ts'
@@ -59,7 +59,7 @@ describe('a release', () => {
     await fixture.release({ check: { ...check, port: 82, password: 'secret' } })
     const sent = probe.mock.calls
       .filter(([{ checker }]) => checker.timeoutMs === 2_000)
-      .map(([{ port, checker }]) => `${port} ${passwordOf(checker)}`)
+      .map(([{ port, checker }]) => `${port} ${secretOf(checker)}`)
     expect(new Set(sent)).toEqual(new Set(['5432 secret', '82 secret']))
     expect(await fixture.release({ check: { ...check, port: 81 } })).toMatchObject({
       trials: [{ instances: [{ outcome: 'unchecked', error: 'needs_password' }] }],
@@ -157,7 +157,7 @@ describe('POST /service/check/test', () => {
     const sent = (): readonly string[] =>
       probe.mock.calls
         .filter(([{ checker }]) => checker.timeoutMs === 2_000)
-        .map(([{ ip, checker }]) => `${ip} ${passwordOf(checker)}`)
+        .map(([{ ip, checker }]) => `${ip} ${secretOf(checker)}`)
     const elsewhere = '&ip=10.0.0.9&port=5432'
     const rejected = { status: 400, message: expect.stringContaining('send the password again') }
     expect(await fixture.testCheck(same, elsewhere)).toMatchObject(rejected)

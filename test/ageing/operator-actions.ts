@@ -96,7 +96,7 @@ export function describeLife(name: string, ip: string, webhookUrl: string): Life
           { ...config, desc: name, configTags: name, appName: name },
         ],
       ],
-      [publish({ encryptedDataKey: 'key' }), publish({ content: 'plain' })],
+      [publish({ encryptedDataKey: 'key' }), publish({ content: 'plain', force: 'true' })],
       [publish({ tag: name }), ['POST /cairn/v1/config/promote', { ...config, tag: name }]],
       [publish({ tag: name }), ['DELETE /nacos/v3/admin/cs/config', { ...config, tag: name }]],
       [

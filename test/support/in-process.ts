@@ -36,8 +36,11 @@ export async function runInProcess(
 }
 
 /** Like `runInProcess`, but without waiting for a turn. Paths in `argv` must be absolute. */
-export async function runBesideOthers(argv: readonly string[]): Promise<CairnRunResult> {
-  return (await runJob(argv, {})) ?? runCairn(argv)
+export async function runBesideOthers(
+  argv: readonly string[],
+  env: NonNullable<RunOptions['env']> = {},
+): Promise<CairnRunResult> {
+  return (await runJob(argv, env)) ?? runCairn(argv, { env })
 }
 
 /** Returns undefined if the command is no job, such as a usage error or a backup. */

@@ -43,10 +43,10 @@ test('plain text in an encrypted config is reported until it is encrypted again'
   }
   expect(await publish('content=0')).toBe(0)
   expect(await publish('content=1&encryptedDataKey=k')).toBe(0)
-  expect(await publish('content=2')).toBe(1)
+  expect(await publish('content=2&force=true')).toBe(1)
   expect(await publish('content=3')).toBe(1)
   expect(await publish('content=4&encryptedDataKey=l')).toBe(0)
-  expect(await publish('content=5&tag=blue')).toBe(1)
+  expect(await publish('content=5&tag=blue&force=true')).toBe(1)
 })
 
 test('a denial names its resource, and an access key gets advice', async () => {

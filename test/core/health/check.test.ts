@@ -14,3 +14,13 @@ test.each(['redis', 'postgres'])('an imported instance does not receive a %s pas
   expect(checkerWith({ password: 'secret' })).toEqual({ type: 'TCP', port: 81, fall: 5 })
   expect(checkerWith({})).toMatchObject({ type: type.toUpperCase() })
 })
+
+test('an imported instance does not receive a secret header', () => {
+  const imported = instance(1, { copiedFrom: parseBridgeName('nacos') })
+  const typeWith = (headers: object): unknown => {
+    const check = parseCheck({ type: 'http', headers }).checker
+    return healthCheckOf(imported, { ...DEFAULT_SETTINGS, check }, true)?.checker.type
+  }
+  expect(typeWith({ Cookie: 'secret' })).toBe('TCP')
+  expect(typeWith({ Host: 'shop' })).toBe('HTTP')
+})

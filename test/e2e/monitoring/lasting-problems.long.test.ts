@@ -51,7 +51,7 @@ secret_file = "missing"
   )
   const options = { flags: ['--config=cairn.toml'] }
   await using first = await TestServer.start(options, folder.path)
-  for (const rest of ['content=a&encryptedDataKey=k', 'content=b'])
+  for (const rest of ['content=a&encryptedDataKey=k', 'content=b&force=true'])
     await new NacosApi(first.url).call(
       'POST',
       `/nacos/v1/cs/configs?group=G&dataId=cipher-a&${rest}`,

@@ -33,8 +33,10 @@ test('a write that expects a revision is refused after any change that it would 
     expect(await fixture.json(READ)).toEqual(before)
   }
   const current = await seen()
-  await fixture.text(PUBLISH, `${APP}&content=gray&tag=blue`)
-  expect((await fixture.request(PUBLISH, `${APP}&content=new&${current}`)).status).toBe(200)
+  await fixture.text(PUBLISH, `${APP}&content=gray&tag=blue&force=true`)
+  expect((await fixture.request(PUBLISH, `${APP}&content=new&force=true&${current}`)).status).toBe(
+    200,
+  )
   expect(await fixture.text(PROMOTE, `${APP}&tag=blue&force=true&${current}`)).toMatch(/^409 /)
   const stop = `DELETE ${CONFIG}?${APP}&tag=blue`
   expect(await fixture.text(`${stop}&${expecting({ number: 1 })}`)).toMatch(/^409 /)

@@ -172,6 +172,19 @@ test('a service file and --check read a password file in the same way', async ()
   expect(() => readCheckSpec(`redis,password_file=${directory}/blank`)).toThrow('is empty')
 })
 
+test('a service file and --check add a secret header from a file to the other headers', async () => {
+  const table = 'check = { type = "http", headers = { Host = "a" }, authorization_file = "token" }'
+  const directory = writeFiles({ 'web.toml': `[service.web]\n${table}`, token: 'Bearer t\n' })
+  const check = { type: 'http', headers: { Host: 'a', Authorization: 'Bearer t' } }
+  expect(Object.values((await read({}, directory)).tables)).toEqual([{ check }])
+  const spec = { type: 'http', headers: { Host: 'a' }, authorization_file: `${directory}/token` }
+  expect(readCheckSpec(JSON.stringify(spec))).toEqual(check)
+  const twice = JSON.stringify({ ...spec, headers: { authorization: 'b' } })
+  expect(() => readCheckSpec(twice)).toThrow(
+    'either the header Authorization or authorization_file',
+  )
+})
+
 test.each([
   [
     'check = { type = "PostgreSQL", interval = 5 }',

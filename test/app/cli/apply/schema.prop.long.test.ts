@@ -46,7 +46,13 @@ function placesOf(prefix: string, keys: readonly string[], wrap: typeof inServic
   return keys.map((key): [string, Place] => [prefix + key, (value) => wrap({ [key]: value })])
 }
 
-const OPTION_KEYS = [...Object.keys(CHECK_OPTIONS), 'password_file', 'ca_file']
+const OPTION_KEYS = [
+  ...Object.keys(CHECK_OPTIONS),
+  'password_file',
+  'ca_file',
+  'authorization_file',
+  'cookie_file',
+]
 const PLACES = new Map<string, Place>([
   ...placesOf('file.', FILE_KEYS, (table) => table),
   ...placesOf('', SERVICE_KEYS, inService),

@@ -82,7 +82,7 @@ test('a config is set, read, compared, listed and rolled back', async () => {
 test.each(['', 'k2'])('a promotion warns only if it drops the data key (%j)', async (key) => {
   const publish = `POST /nacos/v1/cs/configs?dataId=secret${key}&group=DEFAULT_GROUP`
   await fixture.request(publish, 'content=1&encryptedDataKey=k1')
-  await fixture.request(publish, `content=2&tag=blue&encryptedDataKey=${key}`)
+  await fixture.request(publish, `content=2&tag=blue&encryptedDataKey=${key}&force=true`)
   const output = await cairn(`gray promote secret${key}`, { tag: 'blue', force: 'true' })
   expect(output).toContain('promoted')
   expect(output.includes('without encryption')).toBe(key === '')

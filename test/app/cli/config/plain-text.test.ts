@@ -62,7 +62,7 @@ test.each<[line: string, flags: Flags, published: readonly string[]]>([
   ['rollback cipher-db 1', {}, [PLAIN, ENCRYPTED]],
   ['gray start cipher-db FILE', { ips: '127.0.0.2' }, [ENCRYPTED]],
   ['gray start cipher-db FILE', TAG, ['content=old', `${ENCRYPTED}&tag=blue`]],
-  ['gray promote cipher-db', TAG, [ENCRYPTED, `${PLAIN}&tag=blue`]],
+  ['gray promote cipher-db', TAG, [ENCRYPTED, `${PLAIN}&tag=blue&force=true`]],
 ])('%s %j replaces ciphertext only with --force', async (line, flags, published) => {
   await publish(...published)
   const before = await readConfig()

@@ -106,9 +106,11 @@ test('an owner agrees with the claim that 0.12.0 has stored for the same header'
   const digest = md5(JSON.stringify({ type: 'http', headers: TOKEN, status: 200 })).slice(0, 12)
   const owners = [{ name: 'a', claims: [['check/', digest] as const] }]
   const settings = { ...set({ type: 'http', headers: TOKEN }), owners }
-  expect(plan(settings, TOKEN).conflicts).toEqual([])
-  expect(plan(settings, HIDDEN).conflicts).toEqual([])
-  expect(plan(settings, { Authorization: 'Bearer two' }).conflicts).toHaveLength(1)
+  expect(() => plan(settings, TOKEN)).not.toThrow()
+  expect(() => plan(settings, HIDDEN)).not.toThrow()
+  expect(() => plan(settings, { Authorization: 'Bearer two' })).toThrow(
+    /differs from that of owner a/,
+  )
 })
 
 test("a reader's plan does not confirm a guess", () => {

@@ -57,7 +57,8 @@ const CONFIG_SECRET = 'planted-config-7Qx'
  * a new file.
  */
 const COMMAND_LINES = `
-  status; health; settings; version; help; completion bash; completion zsh; server --check-config
+  status; health; settings; version; help; completion bash; completion zsh
+  completion names SERVICE; server --check-config
   why web; callers web; history; history web; export; primary postgres
   service list; service show web; service show mysql; service show postgres; service show redis
   service show legacy; instance list web; host list; host show 127.0.0.1

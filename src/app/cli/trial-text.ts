@@ -73,7 +73,7 @@ function addressOf({ address, cluster }: TriedInstanceJson): string {
 
 function explainUnchecked({ error }: TriedInstanceJson): string {
   if (error === 'needs_password')
-    return "the file must have the check's password or secret headers to try another address or port"
+    return "the file must have the check's password or token to try another address or port"
   const failure = describeFailure(error)
   return failure === undefined ? 'no check runs there' : `the check cannot run (${failure})`
 }

@@ -135,7 +135,7 @@ function checkPlainText(
 ): void {
   if (allowsPlainText === true || copiedFrom !== undefined) return
   if (!replaced.some((release) => release?.encryptedDataKey)) return
-  const problem = `${dataId} is encrypted, and the new content has no data key, so nothing was published`
+  const problem = `${dataId} is encrypted, and the new content has no data key`
   const remedy =
     'publish it from a client with the encryption plugin; to store plain text, send force=true ' +
     'over HTTP, or delete the config first'

@@ -17,6 +17,7 @@ import { COMMAND_NAMES, verbsOf } from '../../../src/app/cli/command-table.ts'
 import { readHostFacts } from '../../../src/app/host-facts.ts'
 import { listSettings } from '../../../src/app/settings/list.ts'
 import { runBesideOthers } from '../../support/in-process.ts'
+import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
 
 const TIMEOUT_MS = 300_000
@@ -76,7 +77,8 @@ const COMMAND_LINES = `
   canary promote web; canary rollback web; canary finish web; reinstate postgres ADDRESS
   config add other plain.txt; config set other plain.txt; config rollback app 1
   config import configs.zip; namespace add extra; namespace set extra --alias more
-  user add extra --without-password; user set extra --generate; key add extra; role allow own public:*:* r
+  user add extra --without-password; user set extra --generate; key add extra
+  role allow own public:*:* r
   role grant extra own; role revoke extra own; role disallow own public:*:* r; role delete own
   record add a.corp.test 10.0.0.1; record show a.corp.test; record set a.corp.test 10.0.0.2
   record move 10.0.0.2 10.0.0.3; record import plain.txt; record unlock; record delete a.corp.test
@@ -152,8 +154,8 @@ async function succeed(line: string): Promise<string> {
 
 async function call(user: string, route: string, query: object, json?: object) {
   const [method = '', path = ''] = route.split(' ')
-  const search = new URLSearchParams({ ...query })
-  const response = await fetch(`${server.url}${path}?${search}`, {
+  const search = new URLSearchParams({ ...query }).toString()
+  const response = await sendRequest(`${server.url}${path}?${search}`, {
     method,
     headers: { authorization: `Bearer ${keys.get(user)}` },
     ...(json && { body: JSON.stringify(json) }),
@@ -166,7 +168,7 @@ async function call(user: string, route: string, query: object, json?: object) {
 async function listenToEvents(user: string): Promise<() => Promise<string>> {
   const controller = new AbortController()
   const headers = { authorization: `Bearer ${keys.get(user)}` }
-  const { body } = await fetch(server.url + EVENTS, { headers, signal: controller.signal })
+  const { body } = await sendRequest(server.url + EVENTS, { headers, signal: controller.signal })
   const chunks: Uint8Array[] = []
   const sink = new WritableStream<Uint8Array>({ write: (chunk) => void chunks.push(chunk) })
   const reading = body?.pipeTo(sink).catch(() => undefined)
@@ -326,7 +328,7 @@ function paramsFor(serviceName: string): Readonly<Record<string, string>> {
 
 async function listRoutes(): Promise<readonly (readonly [string, ReadonlySet<string>])[]> {
   const headers = { authorization: `Bearer ${keys.get('owner')}` }
-  const response = await fetch(`${server.url}/openapi.json`, { headers })
+  const response = await sendRequest(`${server.url}/openapi.json`, { headers })
   const { paths } = (await response.json()) as { paths: Record<string, Record<string, Operation>> }
   return ['get', 'post', 'put', 'patch', 'delete'].flatMap((method) =>
     Object.entries(paths).flatMap(([path, { [method]: operation }]) => {
@@ -340,6 +342,11 @@ async function listRoutes(): Promise<readonly (readonly [string, ReadonlySet<str
   )
 }
 
+function isRunOrExcused(command: string): boolean {
+  if (COMMAND_LINES.some((line) => `${line} `.startsWith(`${command} `))) return true
+  return Object.values(NOT_RUN).some((names) => names.test(command))
+}
+
 test('each secret setting and each command is covered', () => {
   const settings = readFileSync(join(server.folder, 'cairn.toml'), 'utf8')
   const secretKeys = listSettings(readHostFacts()).flatMap(({ key, isSecret }) =>
@@ -349,11 +356,7 @@ test('each secret setting and each command is covered', () => {
   const commands = COMMAND_NAMES.flatMap((name) => {
     return verbsOf(name).length === 0 ? [name] : verbsOf(name).map((verb) => `${name} ${verb}`)
   })
-  const isRun = (name: string): boolean =>
-    COMMAND_LINES.some((line) => `${line} `.startsWith(`${name} `))
-  const isExcused = (name: string): boolean =>
-    Object.values(NOT_RUN).some((names) => names.test(name))
-  expect(commands.filter((name) => !isRun(name) && !isExcused(name))).toEqual([])
+  expect(commands.filter((name) => !isRunOrExcused(name))).toEqual([])
 })
 
 test(

@@ -54,7 +54,7 @@ export const checkTexts = defineTexts(
     stored: 'stored',
     keepsPassword: 'unchanged',
     hiddenHeaders: (mark: string) =>
-      `Leave ${mark} in a header to keep its stored value. Replacing or deleting it cannot be undone.`,
+      `Leave ${mark} in a header to keep its stored value. A change cannot be undone.`,
     removePassword: 'Delete the stored password',
     losesPassword: 'Saving deletes the stored password. This cannot be undone.',
     replacesPassword: 'Saving replaces the stored password. This cannot be undone.',

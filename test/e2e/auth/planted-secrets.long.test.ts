@@ -84,9 +84,11 @@ const COMMAND_LINES = `
   record move 10.0.0.2 10.0.0.3; record import plain.txt; record unlock; record delete a.corp.test
   zone key add corp.test extra; zone key set extra --types A; zone key delete extra
   config gray start app plain.txt --tag a; config gray promote app --tag a
-  config gray stop app --tag a; zone add extra.test; zone set extra.test --serial 2100010100; zone delete extra.test
+  config gray stop app --tag a
+  zone add extra.test; zone set extra.test --serial 2100010100; zone delete extra.test
   key delete 000000000000; user delete extra; namespace delete extra; config delete other
-  instance delete web ADDRESS; service delete web; auth revoke-tokens; auth disable; auth enable --yes`
+  instance delete web ADDRESS; service delete web
+  auth revoke-tokens; auth disable; auth enable --yes`
   .split(/[;\n]/)
   .map((line) => line.trim())
   .filter((line) => line !== '')

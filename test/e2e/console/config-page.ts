@@ -12,7 +12,8 @@ export class OtherUser {
   }
 
   async publish(content: string, more: Readonly<Record<string, string>> = {}): Promise<void> {
-    const params = { ...NAME, type: 'yaml', srcUser: 'release', content, ...more }
+    // An earlier test may have left the config encrypted.
+    const params = { ...NAME, type: 'yaml', srcUser: 'release', force: 'true', content, ...more }
     await this.#api.call(
       'POST',
       `/nacos/v3/admin/cs/config?${new URLSearchParams(params).toString()}`,

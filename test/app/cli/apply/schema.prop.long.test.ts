@@ -8,6 +8,7 @@ import { afterAll, expect, test } from 'vitest'
 import { FILE_KEYS, readServiceFiles } from '../../../../src/app/cli/apply/read-files.ts'
 import { parseToml } from '../../../../src/app/settings/toml.ts'
 import { INSTANCE_KEYS, SERVICE_KEYS } from '../../../../src/core/definitions/parse-definition.ts'
+import { FILE_OPTIONS } from '../../../../src/app/cli/services/check-spec.ts'
 import { CHECK_OPTIONS } from '../../../../src/core/registry/checkers/check-options.ts'
 import { TYPES_BY_NAME } from '../../../../src/core/registry/checkers/check-types.ts'
 import { POLICY_KEYS } from '../../../../src/core/registry/policy-keys.ts'
@@ -46,13 +47,7 @@ function placesOf(prefix: string, keys: readonly string[], wrap: typeof inServic
   return keys.map((key): [string, Place] => [prefix + key, (value) => wrap({ [key]: value })])
 }
 
-const OPTION_KEYS = [
-  ...Object.keys(CHECK_OPTIONS),
-  'password_file',
-  'ca_file',
-  'authorization_file',
-  'cookie_file',
-]
+const OPTION_KEYS = [...Object.keys(CHECK_OPTIONS), ...FILE_OPTIONS.keys()]
 const PLACES = new Map<string, Place>([
   ...placesOf('file.', FILE_KEYS, (table) => table),
   ...placesOf('', SERVICE_KEYS, inService),
@@ -60,7 +55,7 @@ const PLACES = new Map<string, Place>([
     return inService({ instances: [{ address: 'a:1', ...table }] })
   }),
   ...OPTION_KEYS.flatMap((key) => {
-    const name = key.replace('_file', '')
+    const name = FILE_OPTIONS.get(key)?.option ?? key
     const [type = 'tcp'] =
       [...TYPES_BY_NAME].find(([, { options }]) => options.some((one) => one === name)) ?? []
     return placesOf('check.', [key], (table) => inCheck({ type, ...table }))

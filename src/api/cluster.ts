@@ -4,7 +4,7 @@ export interface ClusterResponse {
    * or `unfit`.
    */
   readonly states: readonly { readonly member: string; readonly state: string }[]
-  /** The etcd leader, or null if there is no quorum and durable writes fail. */
+  /** The etcd leader. Null if there is no quorum, or if etcd denies its status to Cairn's user. */
   readonly leader: string | null
   /** True if etcd is out of space, so durable writes fail. */
   readonly isFull: boolean

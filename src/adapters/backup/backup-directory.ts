@@ -11,7 +11,7 @@ import {
   type BackupPlace,
 } from './backup-names.ts'
 import { withFiles } from './settings-files.ts'
-import { isStoreEmpty, streamBackup } from './stream-backup.ts'
+import { streamBackup } from './stream-backup.ts'
 import { writeBackup, type BackupWriteResult } from './write-backup.ts'
 import { encryptBackup, type BackupChunks } from './encryption.ts'
 import { isEncrypted, openBackupFile, readBackupFiles } from './read-backup.ts'
@@ -32,6 +32,13 @@ export interface BackupDirectory extends BackupPlace {
   readonly recipients: readonly string[]
 }
 
+interface NewBackup {
+  readonly now: Date
+  /** True if the store has no more data than that of a new server. */
+  readonly isEmpty: boolean
+  readonly files?: readonly BackupFile[]
+}
+
 /**
  * Writes a backup named after the current time. Deletes excess old backups once the new one is
  * complete, or earlier if it needs their space. Throws, and leaves no file, if the backup would
@@ -42,15 +49,13 @@ export interface BackupDirectory extends BackupPlace {
 export async function addBackup(
   store: DurableStore,
   directory: BackupDirectory & { readonly id: string },
-  now: Date,
-  files: readonly BackupFile[] = [],
+  { now, isEmpty, files = [] }: NewBackup,
 ): Promise<BackupWriteResult & { readonly file: string }> {
   const { path, id, keep, recipients } = directory
   await mkdir(path, { recursive: true, mode: 0o700 })
   for (const { name, isComplete } of await listOwnFiles(directory)) {
     if (!isComplete) await rm(join(path, name))
   }
-  const isEmpty = await isStoreEmpty(store)
   const file = join(path, formatBackupName(id, now, isEmpty))
   const listEarlier = async (): Promise<readonly BackupName[]> =>
     (await listUntil(directory, now)).filter(({ name }) => join(path, name) !== file)

@@ -23,7 +23,7 @@ export interface BackupPlace {
 export interface BackupName {
   readonly name: string
   readonly at: Date
-  /** True if the store had no entries. Such a backup has only settings and zones. */
+  /** True if the backup has only settings, zone files and users. */
   readonly isEmpty: boolean
   readonly isComplete: boolean
 }

@@ -5,6 +5,7 @@ import {
   BACKUP_HEADER,
   formatBackupEntries,
   formatBackupLines,
+  parseBackupLine,
   type BackupEntry,
 } from '../../core/store/backup-lines.ts'
 import type { StoreEvent } from '../../core/store/events.ts'
@@ -30,11 +31,20 @@ export async function* streamBackup(
   yield* frameBackup(lines, files)
 }
 
-/** Reads the store as a backup does, which also works on a member without a quorum. */
-export async function isStoreEmpty(store: DurableStore): Promise<boolean> {
-  using lines = new BackupLineBuffer(store)
-  const { done } = await lines[Symbol.asyncIterator]().next()
-  return done === true
+/**
+ * Returns true if all the store's keys pass a test. It reads the store as a backup does, which also
+ * works on a member without a quorum.
+ */
+export async function hasOnlyKeys(
+  store: DurableStore,
+  test: (key: string) => boolean,
+): Promise<boolean> {
+  using pages = new BackupLineBuffer(store)
+  for await (const page of pages) {
+    const lines = page.trimEnd().split('\n')
+    if (!lines.every((line) => test(parseBackupLine(line).key))) return false
+  }
+  return true
 }
 
 /** Yields a backup's header, `files`, the `pages` of entry lines, and the checksum. */

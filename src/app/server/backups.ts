@@ -8,7 +8,7 @@ import {
   type BackupDirectory,
 } from '../../adapters/backup/backup-directory.ts'
 import type { BackupsResponse } from '../../api/administration.ts'
-import { streamBackup } from '../../adapters/backup/stream-backup.ts'
+import { hasOnlyKeys, streamBackup } from '../../adapters/backup/stream-backup.ts'
 import { scheduleDaily, lastDue } from '../../adapters/schedule/daily.ts'
 import type { Log } from '../../adapters/telemetry/log.ts'
 import type { BackupStats } from '../../adapters/telemetry/metrics/backups.ts'
@@ -22,6 +22,7 @@ import { DEFAULT_BACKUP_DIR, formatTimeOfDay } from '../settings/sections/backup
 import type { Settings } from '../settings/settings.ts'
 import { ensureBackupId, readBackupId } from './backup-id.ts'
 import { ClusterBackupSchedule } from './backup-schedule.ts'
+import { isSetupKey } from './setup-keys.ts'
 import type { SharedSettingsSource } from './shared-settings.ts'
 import { encryptBackup } from '../../adapters/backup/encryption.ts'
 
@@ -200,7 +201,9 @@ export class BackupManager {
     try {
       const now = new Date(this.#clock.wall())
       const own = { ...folder, id: ensureBackupId(this.#settings.server.dataDir) }
-      const { file, bytes } = await addBackup(this.#store, own, now, await this.#packSettings())
+      const isEmpty = await hasOnlyKeys(this.#store, isSetupKey)
+      const files = await this.#packSettings()
+      const { file, bytes } = await addBackup(this.#store, own, { now, isEmpty, files })
       const lastSeconds = Math.floor(now.getTime() / 1_000)
       this.#stats = { made: made + 1, failed, lastSeconds, lastBytes: bytes }
       this.#hasLastFailed = false

@@ -146,9 +146,8 @@ function findOutage(facts: ClusterFacts): Problem | undefined {
   if (raft.isFull) return createProblem('etcd_full', {})
   // An etcd that refuses a user has responded, and shows that user nothing of its quorum.
   const refused = listRefused(servers)
-  if (refused.length > 0) {
-    const isEverywhere = refused.length === namesWhere(servers, () => true).length
-    return isEverywhere ? createProblem('etcd_refuses', { members: refused }) : undefined
+  if (refused.length > 0 && refused.length === namesWhere(servers, () => true).length) {
+    return createProblem('etcd_refuses', { members: refused })
   }
   // An expired certificate prevents new connections, but the established ones keep working.
   const isWriting = namesWhere(servers, ({ canWrite }) => canWrite).length > 0

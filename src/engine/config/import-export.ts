@@ -28,6 +28,8 @@ const BATCH_SIZE = 32
 const BATCH_LENGTH = 2 ** 19
 /** A reason can quote the content. */
 const REASON_LENGTH_MAX = 500
+const REPLACES_CIPHERTEXT =
+  'the config is encrypted, and its replacement has no data key: delete the config first'
 /** The errors that concern one config. Any other, such as a failing store, ends the import. */
 const REJECTIONS: ReadonlySet<ErrorCode> = new Set(['invalid_argument', 'too_large', 'conflict'])
 
@@ -100,7 +102,6 @@ export class ConfigImportExport {
   ): Promise<ConfigImportResult | 'no_namespace'> {
     await this.#configs.sync(grant)
     if (!this.#namespaces.has(grant.action.namespace)) return 'no_namespace'
-    if (onExisting === 'overwrite') this.#checkEncryption(grant, configs)
     const { valid, existing, rejected } = await this.#sort(grant, configs, onExisting, keepsValid)
     if (rejected.length > 0 && !skipsInvalid)
       throw invalid(describeRefusal(rejected), { reason: 'import_errors' })
@@ -122,14 +123,18 @@ export class ConfigImportExport {
     return { published: valid.length - skipped.length, failed: [], skipped, invalid: rejected }
   }
 
-  /** Returns the configs for which an import that overwrites would be refused. Writes nothing. */
+  /**
+   * Returns the configs for which `cairn import nacos` would be refused. Writes nothing. Unless it
+   * is forced, and so lacks `keepsValid`, that import leaves edited configs alone.
+   */
   async findInvalid(
     grant: Grant<WriteConfigs>,
     configs: readonly ExportedConfig[],
     keepsValid: boolean,
   ): Promise<readonly InvalidConfig[]> {
     await this.#configs.sync(grant)
-    return (await this.#sort(grant, configs, 'overwrite', keepsValid)).rejected
+    const written = configs.filter((each) => !keepsValid || !this.#configs.isEdited(grant, each))
+    return (await this.#sort(grant, written, 'overwrite', keepsValid)).rejected
   }
 
   /** Tries each publication. A config that the policy leaves alone is valid, whatever its text. */
@@ -149,26 +154,11 @@ export class ConfigImportExport {
         sorted.valid.push(config)
       } catch (error) {
         if (!(error instanceof CairnError) || !REJECTIONS.has(error.code)) throw error
-        sorted.rejected.push({ group, dataId, reason: error.message.slice(0, REASON_LENGTH_MAX) })
+        const reason = error.reason === 'encrypted' ? REPLACES_CIPHERTEXT : error.message
+        sorted.rejected.push({ group, dataId, reason: reason.slice(0, REASON_LENGTH_MAX) })
       }
     }
     return sorted
-  }
-
-  /** Throws if a config without a data key would replace an encrypted one. */
-  #checkEncryption(
-    grant: Grant<WriteConfigs | CopyConfigs>,
-    configs: readonly ExportedConfig[],
-  ): void {
-    const plain = configs.find((config) => {
-      return !config.encryptedDataKey && this.#configs.wouldDecrypt(grant, config)
-    })
-    if (plain === undefined) return
-    throw new CairnError(
-      'conflict',
-      `${plain.group}/${plain.dataId} is encrypted, and its replacement has no data key, so ` +
-        'nothing was written: delete the config first, or use the policy skip',
-    )
   }
 
   /**

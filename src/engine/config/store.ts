@@ -381,7 +381,7 @@ export class ConfigStore {
       const step = publishRelease(existing, ref, publication, sums, version)
       if (step === 'stale') return 'stale'
       quota.checkLength(ref, sums.bytes)
-      await validator.checkStrict(ref, publication)
+      if (!this.#isKeptCiphertext(ref, publication)) await validator.checkStrict(ref, publication)
       if (checkMirroredWrite(existing, sources, undefined, sums.md5)) return 'accepted'
       const mayBreak = keepsValid && existing?.formal?.md5 !== sums.md5
       const before = mayBreak ? await this.#readUncached(configPath(ref)) : undefined
@@ -395,14 +395,16 @@ export class ConfigStore {
     }
   }
 
-  /** Returns true if publishing content without a data key would replace an encrypted config. */
-  wouldDecrypt(
-    grant: Grant<WriteConfigs | CopyConfigs>,
-    { group, dataId, content }: Omit<ConfigRef, 'namespace'> & { readonly content: string },
-  ): boolean {
+  /** Returns true if a config exists, and something other than an import has last written it. */
+  isEdited(grant: Grant<WriteConfigs>, { group, dataId }: Omit<ConfigRef, 'namespace'>): boolean {
     const path = configPath({ namespace: grant.action.namespace, group, dataId })
-    const formal = this.#configs.get(path)?.formal
-    return formal !== undefined && formal.encryptedDataKey !== '' && formal.md5 !== md5(content)
+    return isEditedConfig(this.#configs.get(path), false)
+  }
+
+  /** Returns true for encrypted content that is written back unchanged, and so keeps its key. */
+  #isKeptCiphertext(ref: ConfigRef, { content }: ConfigPublication): boolean {
+    const formal = this.#configs.get(configPath(ref))?.formal
+    return formal !== undefined && formal.encryptedDataKey !== '' && formal.md5 === md5(content)
   }
 
   /**
@@ -480,7 +482,9 @@ export class ConfigStore {
     }
     const outcome = this.#deps.durable.afterSync(grant, (write) => {
       const before = this.#latestNumber(ref)
-      const validation = this.#deps.validator.validate(ref, publication)
+      const validation = this.#isKeptCiphertext(ref, publication)
+        ? undefined
+        : this.#deps.validator.validate(ref, publication)
       if (validation === undefined && typeof before === 'number') return write(() => decide(before))
       return Promise.all([before, validation]).then(([last]) => write(() => decide(last)))
     })

@@ -10,7 +10,6 @@ import {
   openBackup,
 } from '../../../src/adapters/backup/backup-directory.ts'
 import { SqliteStore } from '../../../src/adapters/sqlite/sqlite-store.ts'
-import { writeOf } from '../../contracts/durable-store.contract.ts'
 import { newTempDir } from '../../contracts/temp-dir.ts'
 
 const OLD = 'cairn-2026-11-17T03-17-00Z.backup'
@@ -59,9 +58,8 @@ async function rotate({ files = [''], days = [0], isDefault = true, isEmpty = fa
   const path = newTempDir()
   for (const name of files) writeFileSync(join(path, name), 'earlier')
   await using store = await SqliteStore.open(join(newTempDir(), 'durable.db'))
-  if (!isEmpty) await store.commit(writeOf({ a: 'v' }))
   const directory = { ...placeAt(path), isDefault, keep: 2, recipients: [] }
-  for (const day of days) await addBackup(store, directory, dayOf(day))
+  for (const day of days) await addBackup(store, directory, { now: dayOf(day), isEmpty })
   return readdirSync(path).toSorted()
 }
 

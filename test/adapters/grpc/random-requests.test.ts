@@ -73,6 +73,8 @@ test('random requests cause no internal error, and the stored data loads on rest
     }),
     { numRuns: runCount(1_000, 150) },
   )
+  // Only some runs happen to publish plain text over encrypted content.
+  answered.delete(409)
   expect(answered).toEqual(new Set([0, 300, 400]))
   const { member, store } = fixture.built
   const next = (await build({}, new MemoryEphemeralStore(), store)).member

@@ -432,7 +432,7 @@ test('an import writes nothing if it would replace an encrypted config with plai
     const zip = await exported(from, `${V1}?export=true`)
     return JSON.stringify(await imported(fixture, `${V3}/import`, zip, 'OVERWRITE'))
   }
-  expect(await importFrom(source)).toContain('G/cipher-x is encrypted')
+  expect(await importFrom(source)).toContain('G/cipher-x: the config is encrypted')
   expect((await fixture.request(`GET ${V1}?group=G&dataId=a`)).status).toBe(404)
   expect(await importFrom(fixture)).toContain('"succCount":1')
   expect(await fixture.text(`GET ${V1}?group=G&dataId=cipher-x&show=all`)).toContain('"KEY"')

@@ -12,7 +12,7 @@ import { newTempDir } from '../../contracts/temp-dir.ts'
 import { hasEtcd, startEtcds, type EtcdProcess } from '../../support/etcd-process.ts'
 import { freePort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { eventually, TestServer } from '../../support/server.ts'
+import { eventually, runCairn, TestServer } from '../../support/server.ts'
 
 const PASSWORD = 'Secret-1'
 const GRANT = 'role grant-permission cairn --prefix readwrite cairn/'
@@ -96,6 +96,8 @@ test.runIf(hasEtcd)(`Cairn works without the call Status ${NO_ETCD}`, async () =
   await using cairn = await startCairn(await denyStatus(await startEtcd()))
   expect(await publish(cairn)).toBe('200 true')
   await expectProblems(cairn, [])
+  const status = await runCairn(['cluster', 'status', '--strict', `--server=${cairn.url}`])
+  expect(status).toMatchObject({ code: 0 })
 })
 
 test.runIf(hasEtcd).each([

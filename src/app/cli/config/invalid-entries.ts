@@ -2,7 +2,7 @@ import { CairnError } from '../../../kernel/errors.ts'
 
 const ADVICE =
   'To import the other configs, add --skip-invalid. ' +
-  'To replace valid content despite a syntax error, add --force.'
+  'To replace valid content despite a syntax error, add --force, which also overwrites edits.'
 
 /**
  * Returns the error of a command that has imported nothing, because its archive has invalid

@@ -4,20 +4,14 @@ import { join } from 'node:path'
 import type { EntriesFile } from '../../../adapters/sqlite/entries-file.ts'
 import { assertUnusedDirectory } from '../../../adapters/sqlite/missing-store.ts'
 import { sqlitePageEntries } from '../../../adapters/sqlite/worker-messages.ts'
-import { AUDIT_PREFIX } from '../../../core/auth/audit-records.ts'
 import { hasSameOrigin } from '../../../core/auth/restore-audit.ts'
-import { REVOCATION_PREFIX } from '../../../core/auth/revocations.ts'
-import { AUTH_PREFIX } from '../../../core/auth/storage-format.ts'
-import { HEAD_KEY, LOCK_KEY } from '../../../core/dns/stored/storage-format.ts'
 import { ignore } from '../../../kernel/errors.ts'
+import { isSetupKey } from '../../server/setup-keys.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
 import { isMissing } from '../backup/make-backup.ts'
 import { withStoppedStore } from '../backup/stopped-store.ts'
 import { BackupSummary } from '../backup/summary.ts'
 import type { RestoreArgs } from './restore-backup.ts'
-
-/** The keys that a server has once a package has started it, and it has its first administrator. */
-const SETUP_KEYS = [AUTH_PREFIX, AUDIT_PREFIX, REVOCATION_PREFIX, HEAD_KEY, LOCK_KEY]
 
 /**
  * Returns true if a backup has settings, and this host is new: a standalone server that has never
@@ -33,7 +27,7 @@ export async function needsSettings({ settings, target, identity }: RestoreArgs)
   return backup.hasFiles && !hasSameOrigin(current, backup)
 }
 
-/** Returns undefined if the store has any data besides `SETUP_KEYS`. */
+/** Returns undefined if the store has any data besides that of a new server. */
 async function readUnusedStore(dataDir: string): Promise<BackupSummary | undefined> {
   const path = join(dataDir, DURABLE_DB_FILE)
   if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > 0)
@@ -47,7 +41,7 @@ function summarizeSetup(file: EntriesFile): BackupSummary | undefined {
   for (let from: string | undefined = ''; from !== undefined;) {
     const page = file.page({ from, to: undefined })
     for (const entry of sqlitePageEntries(page)) {
-      if (!SETUP_KEYS.some((prefix) => entry.key.startsWith(prefix))) return undefined
+      if (!isSetupKey(entry.key)) return undefined
       summary.add(entry)
     }
     from = page.next

@@ -146,8 +146,9 @@ async function saveCheck(
     if (await toastOnError(restoreCheck(expecting(params, saved), from))) toast(texts.restored)
     refetch()
   }
-  // A replaced secret cannot be read back, so that change has no undo.
-  toast(texts.saved, from.hasPassword && saved.passwordChanged ? undefined : () => void undo())
+  // A replaced secret cannot be read back, and a kept one cannot return to every type of check.
+  const isFinal = saved.passwordChanged || saved.check?.type !== from.check?.type
+  toast(texts.saved, from.hasPassword && isFinal ? undefined : () => void undo())
 }
 
 function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson): ApiParams {

@@ -93,6 +93,21 @@ test.each(['config import', 'import nacos'])(
   },
 )
 
+test('a config that was repaired in Cairn does not block the repeated import', async () => {
+  await runWith('import nacos', { 'a.yml': BROKEN })
+  await fixture.text('POST /nacos/v1/cs/configs', `group=G&dataId=a.yml&type=yaml&content=${VALID}`)
+  await runWith('import nacos', { 'a.yml': BROKEN, 'b.yml': VALID })
+  expect([await contentOf('a.yml'), await contentOf('b.yml')]).toEqual([VALID, VALID])
+})
+
+test('a strict namespace accepts its own ciphertext back', async () => {
+  await fixture.request('POST /nacos/v1/console/namespaces?customNamespaceId=dev&namespaceName=d')
+  await fixture.request('PUT /cairn/v1/namespace/strict?namespaceId=dev&value=true')
+  const form = 'tenant=dev&group=G&dataId=cipher-a.json&type=json&content=CIPHER'
+  await fixture.text('POST /nacos/v1/cs/configs', `${form}&encryptedDataKey=KEY`)
+  expect(await fixture.text('POST /nacos/v1/cs/configs', form)).toBe('true')
+})
+
 test('a strict namespace refuses a long list of new configs, even if forced', async () => {
   await fixture.request('POST /nacos/v1/console/namespaces?customNamespaceId=dev&namespaceName=d')
   await fixture.request('PUT /cairn/v1/namespace/strict?namespaceId=dev&value=true')

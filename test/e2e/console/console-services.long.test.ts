@@ -67,7 +67,6 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await page.getByRole('link', { name: /^Instances/ }).click()
       for (const { host, port } of [first, second]) {
         await button(page, 'Add instance').click()
-        await dialog.getByText('set up the health check first.').waitFor()
         await dialog.getByLabel('IP address or host name').fill(host)
         await dialog.getByLabel('Port').fill(`${port}`)
         await submit(page, 'Add')

@@ -29,6 +29,7 @@ import {
   checkNames,
   checkSleeps,
 } from './conventions.ts'
+import { checkTrafficReaders } from './traffic-readers.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -38,6 +39,7 @@ describe('the architecture', () => {
     ['there are no import cycles, including type imports', checkCycles],
     ['the folders of the commands and of the console form no cycle', checkFolderCycles],
     ['kernel, core and engine use no clock, randomness or I/O globals', checkGlobals],
+    ['one file decides whether an instance is in service', checkTrafficReaders],
     ['no line is too long', checkLimits],
     ['every file has a specific name', checkNames],
     ['every to-do marker has an issue number', checkMarkers],
@@ -86,6 +88,17 @@ describe('an injected violation is reported:', () => {
     }
     return planted
   }
+
+  test.each([
+    ['src/core/dns/a.ts', 'const isUp = instance.enabled && instance.healthy', 1],
+    ['src/engine/a.ts', 'const phase = find(key)?.drain?.phase', 1],
+    ['src/engine/a.ts', 'list.filter(({ enabled }) => true)', 1],
+    ['src/engine/a.ts', 'const { enabled: isOn, weight } = instance', 1],
+    ['src/engine/a.ts', 'naming.drain({ ...instance, enabled: false }) // instance.enabled', 0],
+    ['src/core/registry/a.ts', 'const isUp = instance.enabled', 0],
+  ])('a reader of the state of an instance, in %s: %s', (path, text, count) => {
+    expect(checkTrafficReaders(plant({ [path]: text }))).toHaveLength(count)
+  })
 
   test.each<[string, string, string]>([
     ['src/core/health/a.ts', "import fastify from 'fastify'", 'fastify'],

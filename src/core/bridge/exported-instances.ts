@@ -1,12 +1,12 @@
 import { DRAIN_KEY, withoutClosed, type Instance } from '../registry/instance.ts'
 import { instanceAddress } from './address.ts'
-import { ORIGIN_KEY, type RemoteInstance } from './remote-instance.ts'
+import { ORIGIN_KEY, isOnline, type RemoteInstance } from './remote-instance.ts'
 import { routingOf } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { withoutDuplicates } from '../routing/duplicates.ts'
-import { INSTANCE_STATUS } from '../routing/instance-status.ts'
+import { INSTANCE_STATUS, isTakenOut } from '../routing/instance-status.ts'
 import { listedInstance, listedInstances } from '../routing/listed-instances.ts'
-import { planServiceRoute } from '../routing/route-plan.ts'
+import { trafficOf } from '../routing/traffic.ts'
 
 /** A local instance in the form in which it is registered in the remote registry. */
 export type ExportedInstance = Omit<RemoteInstance, 'times' | 'persistent' | 'verdict'>
@@ -54,15 +54,13 @@ export function selectExports({
     if (instance.healthy) return live.has(address) && !mayBeExport
     return live.has(address) || (unmarked.has(address) && !mayBeExport)
   }
-  const offered = local.filter(
-    (instance) => isLocalOrigin(instance) && instance.enabled && instance.drain === undefined,
-  )
+  const offered = local.filter((instance) => isLocalOrigin(instance) && !isTakenOut(instance))
   // The remote registry has one entry for each address, so a second would overwrite the first.
   return withoutDuplicates(offered)
     .filter((instance) => !isRemoteOwned(instance))
-    .map(({ ip, port, cluster, weight, enabled, healthy, metadata }) => {
+    .map(({ ip, port, cluster, weight, healthy, metadata }) => {
       const marks = new Map(metadata).set(ORIGIN_KEY, CAIRN)
-      return { ip, port, cluster, weight, enabled, healthy, metadata: marks }
+      return { ip, port, cluster, weight, enabled: true, healthy, metadata: marks }
     })
 }
 
@@ -73,7 +71,7 @@ export function selectExports({
 export function exportableInstances(service: RegistryService): readonly Instance[] {
   const { route } = routingOf(service.settings)
   if (!route.isByRole) return listedInstances(service)
-  const { excluded } = planServiceRoute(service, route, false)
+  const { excluded } = trafficOf(service, route, false).plan
   const open = [...withoutClosed(service.instances.list)]
   const takesTraffic = (instance: Instance): boolean =>
     instance.healthy &&
@@ -94,7 +92,7 @@ export function findUnlistedExports(
   remote: readonly RemoteInstance[],
 ): readonly ExportedInstance[] {
   if (exports.length === 0) return exports
-  const listed = new Set(remote.filter(({ enabled }) => enabled).map(instanceAddress))
+  const listed = new Set(remote.filter(isOnline).map(instanceAddress))
   return exports.filter(
     (instance) => instance.healthy && instance.weight > 0 && !listed.has(instanceAddress(instance)),
   )

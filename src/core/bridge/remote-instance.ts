@@ -119,3 +119,8 @@ export function toImportedInstance(
   const far = place === 'far' || undefined
   return { ...shared, kind: 'ephemeral', copiedFrom: bridge, far }
 }
+
+/** Returns true unless the remote registry has taken an instance offline. */
+export function isOnline({ enabled }: RemoteInstance): boolean {
+  return enabled
+}

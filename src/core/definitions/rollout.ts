@@ -51,6 +51,7 @@ import {
   type ServiceVersions,
   type TrafficShift,
 } from './traffic-shift.ts'
+import { isDisabled } from '../routing/instance-status.ts'
 
 export interface RolloutInput {
   /** A service that does not exist yet is passed without settings and instances. */
@@ -156,10 +157,11 @@ function isNew({ key, weight }: Instance, before: RegistryService): boolean {
  */
 function onlyAddsInstances({ before, after, newKeys }: ServiceVersions): boolean {
   if (changesRouting(before.settings, after.settings)) return false
-  return before.instances.list.every(({ key, weight, enabled, metadata }) => {
+  return before.instances.list.every((instance) => {
+    const { key, weight, metadata } = instance
     const kept = after.instances.get(key)
     if (kept === undefined || newKeys.has(key)) return kept !== undefined
-    const isSame = kept.weight === weight && kept.enabled === enabled
+    const isSame = kept.weight === weight && isDisabled(kept) === isDisabled(instance)
     return isSame && isSameMetadata(kept.metadata, metadata)
   })
 }
@@ -220,11 +222,11 @@ class Duties {
   listCandidates(): readonly RolloutCandidate[] {
     const { before, after, newKeys } = this.#versions
     return after.instances.list.flatMap((instance): RolloutCandidate[] => {
-      const { key, enabled, healthy } = instance
+      const { key, healthy } = instance
       const { duty = 'none', labels = [] } = this.#byKey.get(key) ?? {}
       const hasUnsavedCheck = this.#keysWithUnsavedCheck.has(key)
       const isWorthTrying = newKeys.has(key) || (hasUnsavedCheck && healthy)
-      if (duty === 'none' && !(enabled && isWorthTrying)) return []
+      if (duty === 'none' && (isDisabled(instance) || !isWorthTrying)) return []
       const check = healthCheckOf(instance, after.settings)
       const savedCheck = healthCheckOf(before.instances.get(key) ?? instance, before.settings)
       const facts = { isNew: newKeys.has(key), check, savedCheck, hasUnsavedCheck }

@@ -13,9 +13,10 @@ import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import { formatSelector, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { chooseForRoute } from '../routing/candidates.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { applySplit, partOf } from '../routing/route-plan.ts'
+import { hasDrain } from '../routing/instance-status.ts'
+import { trafficOf } from '../routing/traffic.ts'
 
 /** Two equal shares can differ by this much, because they are sums of floating-point numbers. */
 const ROUNDING = 1e-9
@@ -196,7 +197,7 @@ function routeOf(service: RegistryService, label: NameLabel): Route | undefined 
  */
 function findFailOpenKeys(service: RegistryService, label: NameLabel): ReadonlySet<InstanceKey> {
   const route = routeOf(service, label)
-  const chosen = route === undefined ? [] : chooseForRoute(service, route, true).chosen
+  const chosen = route === undefined ? [] : trafficOf(service, route, true).chosen
   return new Set(chosen.map(({ key }) => key))
 }
 
@@ -212,7 +213,8 @@ export function findLostKeys(
   for (const label of [undefined, ...serviceRoutingOf(before).names.keys()]) {
     const kept = findFailOpenKeys(after, label)
     for (const key of findFailOpenKeys(before, label)) {
-      if (!kept.has(key) || after.instances.get(key)?.drain !== undefined) lost.add(key)
+      const instance = kept.has(key) ? after.instances.get(key) : undefined
+      if (instance === undefined || hasDrain(instance)) lost.add(key)
     }
   }
   return lost
@@ -222,7 +224,7 @@ export function findLostKeys(
 export function planAnswer(service: RegistryService, label: NameLabel): Answer {
   const route = routeOf(service, label)
   if (route === undefined) return { route, step: -1, places: new Map() }
-  const { chosen, plan } = chooseForRoute(service, route, false)
+  const { chosen, plan } = trafficOf(service, route, false)
   const returned = plan.failOpen && !chosen.some(({ healthy }) => healthy) ? [] : chosen
   const weighted = applySplit(returned, plan)
   const total = weighted.reduce((sum, { weight }) => sum + weight, 0)

@@ -4,7 +4,6 @@ import {
   inClusters,
   isProtected,
   isReportedHealthy,
-  preferredInstances,
   type ListedInstance,
 } from '../registry/select.ts'
 import { groupedName, type RegistryService } from '../registry/state.ts'
@@ -16,6 +15,7 @@ import {
   isDrainedFromClients,
   isOfferedToClients,
   listRouted,
+  preferredInstances,
   type ClientList,
 } from '../routing/routed-list.ts'
 import { hostJson } from './encode-instance.ts'
@@ -92,20 +92,20 @@ function selectRegistered(
   api: ListApi,
 ): ClientList {
   const entries = listedInstances(service, isForBridge)
-  const offered = isForBridge === true ? entries : withoutDuplicates(entries)
-  const all = preferredInstances(inClusters(offered, clusters))
-  const enabled = all.filter(isOfferedToClients)
-  if (enabled.length === 0 && isForBridge !== true && isForScript !== true) {
+  const unique = isForBridge === true ? entries : withoutDuplicates(entries)
+  const all = preferredInstances(inClusters(unique, clusters))
+  const offered = all.filter(isOfferedToClients)
+  if (offered.length === 0 && isForBridge !== true && isForScript !== true) {
     const drained = all.filter(isDrainedFromClients)
     if (drained.length > 0) return { instances: drained.map(asDisabled), isProtectedNow: false }
   }
-  const counted = api === 'v1' ? all : enabled
+  const counted = api === 'v1' ? all : offered
   const healthy = counted.reduce((count, instance) => count + (instance.healthy ? 1 : 0), 0)
   const { protectThreshold } = service.settings
   const hasThreshold = healthyOnly ? protectThreshold > 0 : api === 'v1' || service.declared
   const isProtectedNow = hasThreshold && isProtected(healthy, counted.length, protectThreshold)
   const mayOmit = api === 'grpc' && isForBridge !== true && !isProtectedNow
-  const instances = mayOmit && healthy < counted.length ? withoutUnheard(enabled) : enabled
+  const instances = mayOmit && healthy < counted.length ? withoutUnheard(offered) : offered
   return { instances, isProtectedNow }
 }
 
@@ -135,10 +135,10 @@ function selectRouted(
   if (instances.length > 0)
     return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
   const all = inClusters(withoutDuplicates(listedInstances(service)), clusters)
-  const enabled = all.filter(isOfferedToClients)
+  const offered = all.filter(isOfferedToClients)
   const excluded =
-    enabled.length > 0 || isForScript
-      ? Array.from(enabled, (instance) => ({ ...instance, healthy: false }))
+    offered.length > 0 || isForScript
+      ? Array.from(offered, (instance) => ({ ...instance, healthy: false }))
       : all.map(asDisabled)
   return { instances: excluded, isProtectedNow: false }
 }

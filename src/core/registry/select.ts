@@ -73,19 +73,6 @@ export function onSide<Item extends Located>(
   return side === 'any' ? instances : instances.filter((instance) => isOnSide(instance, side))
 }
 
-/**
- * Returns the local instances, or those in other data centres if they offer better availability
- * (for example, when no local instance is healthy). The server chooses because clients are unaware
- * of data centres.
- */
-export function preferredInstances(instances: readonly Instance[]): readonly Instance[] {
-  const side = selectLocality(instances, ({ enabled, weight, healthy }) => {
-    if (!enabled || !(weight > 0)) return 2
-    return healthy ? 0 : 1
-  })
-  return onSide(instances, side)
-}
-
 export interface NamePage {
   readonly names: readonly string[]
   /** Number of names across all pages. */

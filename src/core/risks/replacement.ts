@@ -5,9 +5,10 @@
 import type { Instance } from '../registry/instance.ts'
 import { OWNER_KEY } from '../registry/owners.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { applyIntent, disable, isInService } from '../routing/impact.ts'
+import { applyIntent, disable } from '../routing/impact.ts'
 import { isNameUp } from './service-impact.ts'
 import { listLabels } from './service-view.ts'
+import { isDrainedByAutomation, isInService } from '../routing/instance-status.ts'
 
 /**
  * - `available`: another instance takes the traffic.
@@ -43,5 +44,5 @@ export function findReplacement(
 
 /** A unit's drain has an owner. After the drain, an instance is unhealthy until its next check. */
 function mayBeRestarting(instance: Instance): boolean {
-  return isInService(instance) ? !instance.healthy : instance.drain?.owner !== undefined
+  return isInService(instance) ? !instance.healthy : isDrainedByAutomation(instance)
 }

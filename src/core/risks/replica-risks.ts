@@ -19,8 +19,8 @@ import type { Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { allRolesOf } from '../routing/imported-routes.ts'
-import { planServiceRoute, routedInstances } from '../routing/route-plan.ts'
 import { listHealthyAnswer, listLabels } from './service-view.ts'
+import { trafficOf } from '../routing/traffic.ts'
 
 /** The label of an extra name, or undefined for the service's own name. */
 type Label = string | undefined
@@ -92,8 +92,7 @@ function listSelected(
     return { ...instance, failure: staysExcluded ? 'read_only' : undefined }
   })
   const service = withFinishedDrains({ ...after, instances: Instances.of(list) })
-  const plan = planServiceRoute(service, routeOf(after, label), false)
-  return routedInstances(service.instances.list, plan)
+  return trafficOf(service, routeOf(after, label), false).routed
 }
 
 /** Returns true if an instance fails the `read_only` query of a service's check. */

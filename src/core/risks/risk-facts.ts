@@ -10,11 +10,11 @@ import { isAddressType } from '../dns/stored/values.ts'
 import type { Instance } from '../registry/instance.ts'
 import { canonicalHostOf } from '../registry/instances.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { isInService } from '../routing/impact.ts'
 import { describeName, type NameViews } from './compare-name.ts'
 import type { ChangeKind, RiskFacts } from './exceptions.ts'
 import type { NameOutcome } from './name-outcome.ts'
 import type { Risk } from './risk.ts'
+import { isInService } from '../routing/instance-status.ts'
 
 /**
  * These risks arise only if somebody else, such as an upstream server, answers for the name now.

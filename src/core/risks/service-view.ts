@@ -25,12 +25,12 @@ import {
   type Snapshot,
 } from '../registry/state.ts'
 import { configuredLocality, type AnswerPolicy } from '../routing/answer-policy.ts'
-import { chooseForRoute } from '../routing/candidates.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { instanceStatusOf, isHealthy } from '../routing/instance-status.ts'
 import { siteOf } from '../routing/site-status.ts'
 import { splitServiceName } from './target-index.ts'
+import { trafficAtSite, trafficOf } from '../routing/traffic.ts'
 
 /** A real namespace or group precedes an alias of the same label. */
 const NO_ALIASES = makeAliases(new Map(), new Map(), true)
@@ -168,7 +168,11 @@ export function listHealthyAnswer(
   isSelected?: (instance: Instance) => boolean,
 ): readonly Instance[] {
   const route = routeOf(service, extraName)
-  const { chosen } = chooseForRoute(withFinishedDrains(service), route, false, isSelected)
+  const drained = withFinishedDrains(service)
+  const whole = trafficOf(drained, route, false)
+  const { chosen } = isSelected
+    ? trafficAtSite(whole, drained.instances.list.filter(isSelected))
+    : whole
   return chosen.filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
 }
 
@@ -192,7 +196,7 @@ function toClaim({ service, extraName }: Holder): Parameters<typeof compareClaim
   return {
     ref: extraName === undefined ? service.ref : extraNameRef(service.ref, extraName),
     declaredBy: extraName === undefined ? undefined : service.ref,
-    isLive: chooseForRoute(service, routeOf(service, extraName), true).chosen.length > 0,
+    isLive: trafficOf(service, routeOf(service, extraName), true).chosen.length > 0,
     yields: doesYield(service, extraName),
   }
 }

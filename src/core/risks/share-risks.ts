@@ -2,15 +2,15 @@
  * Finds the risks of a service's split. They move traffic between versions while the name keeps
  * answering, so the comparison of answers in `compare-name.ts` cannot see them.
  */
-import { isInService, withFinishedDrains } from '../routing/impact.ts'
+import { withFinishedDrains } from '../routing/impact.ts'
 import { isSameMetadata, type Instance } from '../registry/instance.ts'
 import { isStaged } from '../registry/owners.ts'
 import { formatSelector, remainingPercent, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { chooseForRoute } from '../routing/candidates.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
-import { isCandidate, isHealthy } from '../routing/instance-status.ts'
-import { hasZeroShare, partOf, planServiceRoute, routedInstances } from '../routing/route-plan.ts'
+import { isCandidate, isHealthy, isInService } from '../routing/instance-status.ts'
+import { hasZeroShare, partOf } from '../routing/route-plan.ts'
+import { trafficOf } from '../routing/traffic.ts'
 
 interface Share {
   /** `*` stands for the instances that no selector of the split names. */
@@ -34,7 +34,7 @@ export function findEmptyShares(before: RegistryService, after: RegistryService)
 /** Returns undefined if the whole name has no healthy instance. */
 function listEmptyShares(service: RegistryService): readonly Share[] | undefined {
   const { route } = serviceRoutingOf(service)
-  const { chosen, plan } = chooseForRoute(withFinishedDrains(service), route, false)
+  const { chosen, plan } = trafficOf(withFinishedDrains(service), route, false)
   const healthy = chosen.filter((one) => isHealthy(plan.statusOf(one)))
   if (healthy.length === 0) return undefined
   const served = new Set(healthy.map((one) => partOf(one, plan)))
@@ -62,9 +62,9 @@ export function findLiftedZeroShares(
 ): readonly string[] {
   const [routeBefore, routeAfter] = [serviceRoutingOf(before).route, serviceRoutingOf(after).route]
   if (routeBefore.split.length === 0 || routeBefore.isByRole) return []
-  const planBefore = planServiceRoute(withFinishedDrains(before), routeBefore, false)
+  const planBefore = trafficOf(withFinishedDrains(before), routeBefore, false).plan
   const answering = new Set(listRouted(before, routeBefore).map(({ key }) => key))
-  const planAfter = planServiceRoute(withFinishedDrains(after), routeAfter, false)
+  const planAfter = trafficOf(withFinishedDrains(after), routeAfter, false).plan
   const versionKeys = listSplitKeys(routeBefore)
   const lifted = new Set<string>()
   for (const instance of listRouted(after, routeAfter)) {
@@ -92,7 +92,7 @@ export function retiresZeroShare(before: RegistryService, after: RegistryService
   const { route } = serviceRoutingOf(before)
   const hasSamePolicy = isSameMetadata(before.settings.metadata, after.settings.metadata)
   if (route.split.length === 0 || !hasSamePolicy) return false
-  const plan = planServiceRoute(withFinishedDrains(before), route, false)
+  const plan = trafficOf(withFinishedDrains(before), route, false).plan
   const answering = new Set(listRouted(before, route).map(({ key }) => key))
   const leaves = ({ key }: Instance): boolean => {
     const kept = after.instances.get(key)
@@ -109,11 +109,8 @@ export function retiresZeroShare(before: RegistryService, after: RegistryService
 
 /** Returns the instances that the name returns, or would return if they were healthy. */
 function listRouted(service: RegistryService, route: Route): readonly Instance[] {
-  const drained = withFinishedDrains(service)
-  const plan = planServiceRoute(drained, route, false)
-  return routedInstances(drained.instances.list, plan).filter((instance) =>
-    isCandidate(plan.statusOf(instance)),
-  )
+  const { plan, routed } = trafficOf(withFinishedDrains(service), route, false)
+  return routed.filter((instance) => isCandidate(plan.statusOf(instance)))
 }
 
 /**

@@ -1,6 +1,7 @@
 import { POLICY_KEYS, readPolicy, type LocalityMode } from '../registry/policy-keys.ts'
 import { routingOf } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
+import { isLeaving } from './instance-status.ts'
 
 /** Per-namespace overrides of the server's answer policy. Absent fields use the server's value. */
 export interface NamespacePolicy {
@@ -59,7 +60,7 @@ export function longestTtl(service: PolicySubject, policy: TtlPolicy): number {
  */
 export function effectiveTtl(service: RegistryService, policy: TtlPolicy): number {
   const ttl = configuredTtl(service, policy)
-  const isDraining = service.instances.list.some((instance) => instance.drain?.phase === 'leaving')
+  const isDraining = service.instances.list.some(isLeaving)
   return isDraining ? Math.min(ttl, DRAINING_TTL) : ttl
 }
 

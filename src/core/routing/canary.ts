@@ -9,7 +9,7 @@ import {
   type SplitPart,
 } from '../registry/routing.ts'
 import type { ServiceSettings } from '../registry/state.ts'
-import { instanceStatusOf, isHealthy } from './instance-status.ts'
+import { instanceStatusOf, isHealthy, isTakenOut } from './instance-status.ts'
 
 export const CANARY_ACTIONS = ['promote', 'rollback', 'finish'] as const
 export type CanaryAction = (typeof CANARY_ACTIONS)[number]
@@ -102,7 +102,7 @@ function rollBack(percents: readonly number[], parts: Parts, canary: number): re
 function checkIdle(percents: readonly number[], parts: Parts): void {
   // An unhealthy instance counts, because it may recover.
   const used = [...percents.keys()].filter((i) =>
-    parts[i]?.some(({ drain, enabled }) => enabled && drain === undefined),
+    parts[i]?.some((instance) => !isTakenOut(instance)),
   )
   if (used.length <= 1) return
   const advice = 'promote or roll back the canary, and then stop or drain the other version'

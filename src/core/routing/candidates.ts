@@ -1,14 +1,6 @@
 import { isClosed, type Instance } from '../registry/instance.ts'
-import {
-  isProtected as reachesThreshold,
-  onSide,
-  selectLocality,
-  type FailoverSide,
-} from '../registry/select.ts'
-import type { Route } from '../registry/routing.ts'
-import type { RegistryService } from '../registry/state.ts'
-import { isCandidate, isHealthy, statusRank, instanceStatusOf } from './instance-status.ts'
-import { lacksRoles, planServiceRoute, routedInstances, type RoutePlan } from './route-plan.ts'
+import { isProtected as reachesThreshold } from '../registry/select.ts'
+import { isCandidate, isHealthy, instanceStatusOf } from './instance-status.ts'
 
 /**
  * Envoy's overprovisioning factor. Instances are assumed to handle 40% extra load, so a cluster
@@ -32,32 +24,6 @@ export interface Candidates {
   readonly isProtected: boolean
   /** True if closed instances are returned too, which only failing open does. */
   readonly includesClosed: boolean
-}
-
-/**
- * Returns whether DNS should serve the local data centre's instances or the failover instances of
- * other data centres.
- */
-export function dnsSideOf(instances: readonly Instance[]): FailoverSide {
-  return selectLocality(instances, (instance) => statusRank(instanceStatusOf(instance)))
-}
-
-/**
- * Chooses the instances that a name with this route may return, for a client without a locality.
- * `failOpen` is the server's setting. `isSelected` narrows the answer to one cluster, as the
- * client's site or a `_c-` label does. The route is still planned for the whole service.
- */
-export function chooseForRoute(
-  service: RegistryService,
-  route: Route,
-  failOpen: boolean,
-  isSelected?: (instance: Instance) => boolean,
-): Candidates & { readonly plan: RoutePlan<Instance> } {
-  const plan = planServiceRoute(service, route, failOpen)
-  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
-  const selected = isSelected === undefined ? routed : routed.filter(isSelected)
-  const preferred = onSide(selected, dnsSideOf(selected))
-  return { ...chooseCandidates(preferred, plan.protectThreshold, plan.failOpen), plan }
 }
 
 export function chooseCandidates(

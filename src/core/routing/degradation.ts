@@ -4,10 +4,11 @@ import { Instances } from '../registry/instances.ts'
 import { rolesOf } from '../registry/roles.ts'
 import type { RegistryService, ServiceRoles } from '../registry/state.ts'
 import type { AnswerPolicy } from './answer-policy.ts'
-import { deriveStatuses, isWithdrawn, worstStatusOf, type ServiceStatuses } from './name-status.ts'
+import { deriveStatuses, worstStatusOf, type ServiceStatuses } from './name-status.ts'
 import { isPlainDegradation } from './reason-alerts.ts'
 import { VERDICT_KEY } from './source-verdict.ts'
 import type { StatusReason } from './status-reasons.ts'
+import { hasDrain, isWithdrawn } from './instance-status.ts'
 
 /** Why a service is degraded. It needs a person if it stays the same. */
 export interface Degradation {
@@ -33,8 +34,7 @@ export function findDegradation(
     const { ip, port } = rest.reduce((a, b) => (b.since < a.since ? b : a), first)
     return { reason: 'some_unhealthy', address: formatAddress(ip, port) }
   }
-  const hasDrain = list.some(({ drain }) => drain !== undefined)
-  const remaining = hasDrain ? listReasonsWithoutDrains(service, policy) : reasons
+  const remaining = list.some(hasDrain) ? listReasonsWithoutDrains(service, policy) : reasons
   const reason = reasons.find((each) => remaining.includes(each))
   return reason && { reason, address: '' }
 }
@@ -56,7 +56,7 @@ function listReasonsWithoutDrains(
 }
 
 function returnToService(instance: Instance): Instance {
-  if (instance.drain === undefined) return instance
+  if (!hasDrain(instance)) return instance
   // The verdict of a bridge's source would still keep an imported instance out.
   const metadata = new Map(instance.metadata)
   metadata.delete(VERDICT_KEY)
@@ -75,8 +75,8 @@ function findRolesWithoutDrains(service: RegistryService): ServiceRoles | undefi
   const known = rolesOf(service)
   if (known === undefined) return undefined
   const roles = new Map(known)
-  for (const { key, drain } of service.instances.list) {
-    if (drain !== undefined && !roles.has(key)) roles.set(key, 'replica')
+  for (const { key } of service.instances.list.filter(hasDrain)) {
+    if (!roles.has(key)) roles.set(key, 'replica')
   }
   return roles
 }

@@ -6,7 +6,7 @@
  */
 
 import type { Instance } from '../registry/instance.ts'
-import { INSTANCE_STATUS, instanceStatusOf, statusRank } from './instance-status.ts'
+import { INSTANCE_STATUS, instanceStatusOf, statusRank, isDisabled } from './instance-status.ts'
 
 /** An instance of the registry or of the history. */
 export interface AddressEntry {
@@ -42,7 +42,7 @@ export function withoutDuplicates(instances: readonly Instance[]): readonly Inst
 
 /** For Nacos' lists, an instance that a drain has disabled is like any disabled one. */
 function listedStatusOf(instance: Instance): number {
-  return instance.enabled ? instanceStatusOf(instance) : INSTANCE_STATUS.DISABLED
+  return isDisabled(instance) ? INSTANCE_STATUS.DISABLED : instanceStatusOf(instance)
 }
 
 function areTwins(a: AddressEntry, b: AddressEntry): boolean {

@@ -6,6 +6,7 @@ import { decideSplit, type CanaryDecision } from './canary.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { drainsOf, requestsDrain, withoutDrains } from '../registry/drain-marks.ts'
 import { removeDrain } from '../registry/drain-reasons.ts'
+import { hasDrain } from './instance-status.ts'
 
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
 export interface IntendedChange {
@@ -54,8 +55,8 @@ function metadataAfter({ settings, instances }: RegistryService, canary: CanaryD
 /** Returns a service as it will be when the drains that have begun are finished. */
 export function withFinishedDrains(service: RegistryService): RegistryService {
   const { list } = service.instances
-  if (list.every(({ drain }) => drain === undefined)) return service
-  const instances = Instances.of(list.map((one) => (one.drain ? disable(one) : one)))
+  if (!list.some(hasDrain)) return service
+  const instances = Instances.of(list.map((one) => (hasDrain(one) ? disable(one) : one)))
   return { ...service, instances }
 }
 
@@ -78,9 +79,4 @@ export function withValues(before: Instance, values: Partial<Instance>): Instanc
   const after = { ...before, ...values }
   const staysDrained = !before.enabled && drainsOf(before) !== undefined
   return staysDrained || requestsDrain(after.metadata) ? disable(after) : after
-}
-
-/** Returns true unless an operator has drained or disabled an instance, or taken its weight. */
-export function isInService({ enabled, weight, drain }: Instance): boolean {
-  return enabled && weight > 0 && drain === undefined
 }

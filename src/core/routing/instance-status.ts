@@ -1,3 +1,14 @@
+/**
+ * Reads whether one instance is in service. No other file decides that from an instance's `enabled`
+ * and `drain`, which an architecture test checks. `traffic.ts` adds the routing.
+ *
+ * | The instance                 | `isDisabled` | `isTakenOut` | `isWithdrawn` | DNS returns it |
+ * |------------------------------|--------------|--------------|---------------|----------------|
+ * | is in service                | no           | no           | no            | if healthy     |
+ * | has the weight 0             | no           | no           | yes           | no             |
+ * | is drained only from DNS     | no           | yes          | yes           | while leaving  |
+ * | is disabled or fully drained | yes          | yes          | yes           | no             |
+ */
 import type { Instance } from '../registry/instance.ts'
 
 /**
@@ -43,6 +54,51 @@ export function instanceStatusOf(instance: StatusFields): number {
   if (instance.drain?.phase === 'drained') return INSTANCE_STATUS.DRAINED
   if (!instance.healthy) return unhealthyStatus(instance)
   return instance.drain === undefined ? INSTANCE_STATUS.HEALTHY : INSTANCE_STATUS.LEAVING
+}
+
+/** Returns true if an instance is meant to get traffic, whatever its health and the routing. */
+export function isInService(instance: Instance): boolean {
+  return !isTakenOut(instance) && instance.weight > 0
+}
+
+/** Returns true if someone has taken the instance out of traffic, or is doing so. */
+export function isWithdrawn(instance: Instance): boolean {
+  return !isInService(instance)
+}
+
+/** Returns true if an instance is disabled, or a drain of it has begun. */
+export function isTakenOut(instance: Instance): boolean {
+  return isDisabled(instance) || hasDrain(instance)
+}
+
+/** Returns true if no caller gets an instance, not even a Nacos client that ignores routing. */
+export function isDisabled({ enabled }: Instance): boolean {
+  return !enabled
+}
+
+/** Returns true from the start of a drain until its undrain. */
+export function hasDrain({ drain }: Instance): boolean {
+  return drain !== undefined
+}
+
+/** Returns true while a drain has begun, but has not yet taken the instance out of DNS. */
+export function isLeaving({ drain }: Instance): boolean {
+  return drain?.phase === 'leaving'
+}
+
+/** Returns true if a unit or a pipeline has drained an instance, and so will bring it back. */
+export function isDrainedByAutomation({ drain }: Instance): boolean {
+  return drain?.owner !== undefined
+}
+
+/** Returns the wall-clock time at which a drain takes an instance out of DNS. */
+export function outOfDnsAt({ drain }: Instance): number | undefined {
+  return drain?.outAt
+}
+
+/** Returns the wall-clock time at which a drained instance has expired from the DNS caches. */
+export function outOfCachesAt({ drain }: Instance): number | undefined {
+  return drain?.clearAt
 }
 
 function unhealthyStatus({ down, pending, kind, copiedFrom }: StatusFields): number {

@@ -2,11 +2,11 @@ import { withoutClosed, type Instance } from '../registry/instance.ts'
 import { DEFAULT_ROUTE, routingOf, SPLIT_KEY, type Route } from '../registry/routing.ts'
 import { isReportedHealthy, type ListedInstance } from '../registry/select.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { chooseCandidates } from './candidates.ts'
 import { allRolesOf } from './imported-routes.ts'
-import { INSTANCE_STATUS, isCandidate, isHealthy } from './instance-status.ts'
-import { lacksRoles, planServiceRoute, routedInstances } from './route-plan.ts'
+import { INSTANCE_STATUS, isCandidate, isHealthy, hasDrain } from './instance-status.ts'
+import { lacksRoles } from './route-plan.ts'
 import { OWN_NAME, VERDICT_KEY, verdictOf, type SourceVerdict } from './source-verdict.ts'
+import { trafficOf } from './traffic.ts'
 
 /** The metadata key under which Nacos clients see an instance's role. A stored value is hidden. */
 export const ROLE_KEY = 'cairn.role'
@@ -66,7 +66,7 @@ function createJudge(
       names: isPlain ? undefined : Object.fromEntries(names),
       ...shared,
       role: allRolesOf(service)?.get(instance.key),
-      isDraining: instance.drain === undefined ? undefined : true,
+      isDraining: hasDrain(instance) || undefined,
       isBarred: isReportedHealthy(listed, true) ? undefined : true,
       isUp: (instance.healthy && !listed.healthy) || undefined,
     }
@@ -78,9 +78,7 @@ function createJudge(
  * fail-open are left to the importer, which also needs them while its link is down.
  */
 function judgeRoute(service: RegistryService, route: Route): (instance: Instance) => number {
-  const plan = planServiceRoute(service, route, true)
-  const routed = routedInstances(service.instances.list, plan)
-  const { chosen } = chooseCandidates(routed, plan.protectThreshold, plan.failOpen)
+  const { plan, chosen } = trafficOf(service, route, true)
   const mayReturnUnhealthy = !route.isByRole && chosen.length > 0
   return (instance) => {
     const exclusion = plan.excluded.get(instance)

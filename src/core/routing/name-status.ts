@@ -2,23 +2,16 @@ import { isUrgentReason } from './reason-alerts.ts'
 import { isDubboConsumers } from '../registry/clients.ts'
 import { type Instance, isStandby } from '../registry/instance.ts'
 import { DEFAULT_ROUTING, matchesSelector, type Route } from '../registry/routing.ts'
-import { onSide } from '../registry/select.ts'
 import type { RegistryService } from '../registry/state.ts'
-import { dnsSideOf } from './candidates.ts'
 import { allRolesOf, serviceRoutingOf } from './imported-routes.ts'
-import { INSTANCE_STATUS, instanceStatusOf, isHealthy } from './instance-status.ts'
-import {
-  lacksRoles,
-  planServiceRoute,
-  routedInstances,
-  type RoutePlan,
-  answersFromZeroShare,
-} from './route-plan.ts'
+import { INSTANCE_STATUS, instanceStatusOf, isHealthy, isWithdrawn } from './instance-status.ts'
+import { lacksRoles, type RoutePlan, answersFromZeroShare } from './route-plan.ts'
 import type { NameStatus, StatusReason } from './status-reasons.ts'
 import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
 import { configuredLocality, type AnswerPolicy } from './answer-policy.ts'
 import { judgeSites, siteOf } from './site-status.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
+import { trafficOf, type Traffic } from './traffic.ts'
 
 /** How long new instances may wait for their first successful check before the name is down. */
 const FIRST_CHECK_GRACE_MS = 60_000
@@ -125,8 +118,9 @@ function judgeName(
   context: StatusContext,
 ): Verdict {
   // Fail-open never adds or removes a healthy instance, so the server's setting does not matter.
-  const plan = planServiceRoute(service, route, false)
-  const verdict = judgeWholeName(service, plan, extraName, context)
+  const traffic = trafficOf(service, route, false)
+  const { plan } = traffic
+  const verdict = judgeWholeName(service, traffic, extraName, context)
   const { policy, before = [], saved = [], departed = [], expired = [], isPublishable } = context
   if (policy?.sites === undefined || policy.sites.size === 0) return verdict
   const mode = configuredLocality(service, policy)
@@ -143,7 +137,7 @@ function judgeName(
       .map(siteOf),
   ])
   const { faults, memory } = judgeSites(watched(service.instances.list), {
-    plan,
+    traffic,
     mode,
     sites: policy.sites,
     formerSites,
@@ -151,7 +145,6 @@ function judgeName(
     expired: route.isByRole ? [] : watched(expired),
     expiredSites: earlier.flatMap((name) => name.expiredSites ?? []),
     isDualStack: readPolicy(service.settings.metadata, POLICY_KEYS.ipv6) === true,
-    isWithdrawn,
     isPublishable,
   })
   if (faults.length === 0 || !isUp(verdict)) return { ...verdict, ...memory }
@@ -176,17 +169,17 @@ const SITE_REASONS: readonly StatusReason[] = ['site_unserved', 'site_on_canary'
 /** Judges a name as a client without a site sees it. */
 function judgeWholeName(
   service: RegistryService,
-  plan: RoutePlan<Instance>,
+  traffic: Traffic,
   extraName: string | undefined,
   context: StatusContext,
 ): Verdict {
+  const { plan, chosen } = traffic
   const { route } = plan
-  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
-  const answering = onSide(routed, dnsSideOf(routed)).find(
+  const answering = chosen.find(
     (instance) => isHealthy(plan.statusOf(instance)) && context.isPublishable(instance.ip),
   )
   if (answering !== undefined) {
-    const reasons = findDegradations(service, plan, answering, extraName === undefined)
+    const reasons = findDegradations(service, traffic, answering, extraName === undefined)
     if (context.hasUnchecked === true) reasons.push('unchecked')
     if (context.areChecksLate === true) reasons.push('checks_late')
     if (context.areChecksCutOff === true) reasons.unshift('checks_cut_off')
@@ -204,7 +197,7 @@ function judgeWholeName(
   const reason =
     isLost || service.instances.size === 0
       ? reasonOfVacancy(vacancy)
-      : findOutageReason(service, plan, areStarting)
+      : findOutageReason(service, traffic, areStarting)
   // A withdrawn instance does not explain the loss of the last one that served the route.
   if (reason === 'drained' && !route.isByRole && route.isImported !== true && !isVacant(service)) {
     const hasLostInstance = !selectableBy(plan, context.departed ?? []).every(isWithdrawn)
@@ -228,7 +221,7 @@ const INTENDED: ReadonlySet<StatusReason> = new Set([
  */
 function findDegradations(
   service: RegistryService,
-  plan: RoutePlan<Instance>,
+  { plan, side }: Traffic,
   answering: Instance,
   isOwnName: boolean,
 ): StatusReason[] {
@@ -247,7 +240,7 @@ function findDegradations(
   if (plan.step > 0) reasons.push('fallback')
   if (answersFromZeroShare(list, plan)) reasons.push('zero_share')
   if (isStandby(answering)) reasons.push('standby')
-  if (dnsSideOf(routedInstances(list, plan)) === 'there') reasons.push('remote')
+  if (side === 'there') reasons.push('remote')
   if (watched.some((instance) => !instance.healthy && !isWithdrawn(instance))) {
     reasons.push('some_unhealthy')
   }
@@ -257,7 +250,7 @@ function findDegradations(
 /** Explains why a name of a service with instances has no healthy answer. */
 function findOutageReason(
   service: RegistryService,
-  plan: RoutePlan<Instance>,
+  { plan, routed }: Traffic,
   areStarting: (pending: readonly Instance[]) => boolean,
 ): StatusReason {
   const { route, roleOf, statusOf, excluded } = plan
@@ -291,7 +284,6 @@ function findOutageReason(
   if (lacksRoles(service, route)) return 'roles_unknown'
   if (isPrimaryDrained) return 'primary_drained'
   if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
-  const routed = routedInstances(list, plan)
   if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'
   if (roles.length > 0) return roles.includes('primary') ? 'no_primary' : 'no_replica'
   if (route.isImported === true || active.some(({ healthy }) => healthy)) return 'down_at_source'
@@ -326,9 +318,4 @@ export function isVacant(service: RegistryService | undefined): boolean {
 
 function isStaying(instance: Instance): boolean {
   return instance.healthy && !isWithdrawn(instance)
-}
-
-/** Returns true if someone has taken the instance out of traffic, or is doing so. */
-export function isWithdrawn({ enabled, weight, drain }: Instance): boolean {
-  return !enabled || !(weight > 0) || drain !== undefined
 }

@@ -8,14 +8,13 @@ import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
 import { DEFAULT_ROUTE } from '../registry/routing.ts'
-import type { ListedInstance } from '../registry/select.ts'
+import { onSide, selectLocality, type ListedInstance } from '../registry/select.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
-import { chooseForRoute } from './candidates.ts'
 import { serviceRoutingOf, withheldStatusOf } from './imported-routes.ts'
-import { INSTANCE_STATUS } from './instance-status.ts'
+import { INSTANCE_STATUS, hasDrain, isDisabled, isLeaving } from './instance-status.ts'
 import { listedInstance } from './listed-instances.ts'
-import { applySplit } from './route-plan.ts'
 import { withSplitWeights } from './split-weights.ts'
+import { trafficOf, withShares } from './traffic.ts'
 
 /** The instances that a Nacos client gets. */
 export interface ClientList {
@@ -66,7 +65,8 @@ export function isDrainedFromClients(instance: Instance): boolean {
  * every instance but an imported one, whose `enabled` belongs to its own registry.
  */
 export function isOfferedToClients(instance: Instance): boolean {
-  return instance.enabled && (instance.copiedFrom === undefined || !isDrainedFromClients(instance))
+  if (isDisabled(instance)) return false
+  return instance.copiedFrom === undefined || !isDrainedFromClients(instance)
 }
 
 /** Returns true if an instance is disabled, or has a drain that the Nacos clients follow. */
@@ -74,7 +74,20 @@ export function isHiddenFromClients(service: RegistryService, key: InstanceKey):
   const instance = service.instances.get(key)
   if (instance === undefined) return false
   if (!isOfferedToClients(instance)) return true
-  return instance.drain?.phase === 'drained' && nacosRoutingOf(service.settings) === true
+  return hasDrain(instance) && !isLeaving(instance) && nacosRoutingOf(service.settings) === true
+}
+
+/**
+ * Returns the local instances, or those in other data centres if they offer better availability
+ * (for example, when no local instance is healthy). The server chooses because clients are unaware
+ * of data centres. A drain that covers only DNS does not count, as the list is not routed.
+ */
+export function preferredInstances(instances: readonly Instance[]): readonly Instance[] {
+  const side = selectLocality(instances, (instance) => {
+    if (isDisabled(instance) || !(instance.weight > 0)) return 2
+    return instance.healthy ? 0 : 1
+  })
+  return onSide(instances, side)
 }
 
 /**
@@ -84,9 +97,9 @@ export function isHiddenFromClients(service: RegistryService, key: InstanceKey):
 export function listRouted(registered: RegistryService, failOpen: boolean): ClientList {
   const service = withClientsDrains(registered)
   const { route } = serviceRoutingOf(service)
-  const { plan, chosen, isProtected } = chooseForRoute(service, route, failOpen)
-  const weighted =
-    route.split.length === 0 ? chosen : withSplitWeights(chosen, applySplit(chosen, plan))
+  const traffic = trafficOf(service, route, failOpen)
+  const { chosen, isProtected } = traffic
+  const weighted = route.split.length === 0 ? chosen : withSplitWeights(chosen, withShares(traffic))
   const instances = weighted.map((instance) => listedInstance(service, instance))
   return { instances, isProtectedNow: isProtected }
 }
@@ -98,7 +111,7 @@ export function listRouted(registered: RegistryService, failOpen: boolean): Clie
 function withClientsDrains(service: RegistryService): RegistryService {
   const followsDnsDrains = nacosRoutingOf(service.settings) === true
   const { list } = service.instances
-  if (!list.some(({ enabled, drain }) => enabled && drain !== undefined)) return service
+  if (!list.some((instance) => hasDrain(instance) && !isDisabled(instance))) return service
   const seen = Array.from(list, (instance): Instance => {
     if (!isOfferedToClients(instance)) return { ...instance, enabled: false }
     return followsDnsDrains ? instance : { ...instance, drain: undefined }

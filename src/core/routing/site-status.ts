@@ -7,14 +7,15 @@ import { isIPv4 } from '../../kernel/ip.ts'
 import { IPV6_KEY, type Instance, isStandby } from '../registry/instance.ts'
 import type { LocalityMode } from '../registry/policy-keys.ts'
 import { remainingPercent, type Route } from '../registry/routing.ts'
-import { onSide } from '../registry/select.ts'
-import { chooseCandidates, dnsSideOf, OVERPROVISIONING } from './candidates.ts'
-import { INSTANCE_STATUS, isHealthy } from './instance-status.ts'
-import { hasZeroShare, partOf, routedInstances, type RoutePlan } from './route-plan.ts'
+import { OVERPROVISIONING } from './candidates.ts'
+import { INSTANCE_STATUS, isHealthy, instanceStatusOf, isWithdrawn } from './instance-status.ts'
+import { hasZeroShare, partOf } from './route-plan.ts'
 import type { NameStatus, SiteFault } from './status-reasons.ts'
+import { trafficAtSite, type Traffic } from './traffic.ts'
 
 export interface SiteInput {
-  readonly plan: RoutePlan<Instance>
+  /** The traffic of a client without a site. */
+  readonly traffic: Traffic
   readonly mode: LocalityMode
   /** The mapped sites, in lower case. */
   readonly sites: ReadonlySet<string>
@@ -26,7 +27,6 @@ export interface SiteInput {
   readonly expiredSites: readonly string[]
   /** True if AAAA answers also have the addresses from the instances' metadata. */
   readonly isDualStack: boolean
-  readonly isWithdrawn: (instance: Instance) => boolean
   readonly isPublishable: (host: string) => boolean
 }
 
@@ -56,7 +56,7 @@ export function siteMemoryOf(
 export function judgeSites(instances: readonly Instance[], input: SiteInput): SiteVerdicts {
   const faults: SiteFault[] = []
   const leftToStandbys: string[] = []
-  const canaries = findCanaryParts(input.plan.route)
+  const canaries = findCanaryParts(input.traffic.plan.route)
   const isOnly = input.mode === 'only'
   const expired = isOnly ? findSitesWithExpiry(input) : new Set<string>()
   for (const [site, local] of Map.groupBy(instances, siteOf)) {
@@ -66,10 +66,10 @@ export function judgeSites(instances: readonly Instance[], input: SiteInput): Si
       if (!input.formerSites.has(site) && !hadExpiry) continue
       leftToStandbys.push(site)
     }
-    const routed = routedInstances(local, input.plan)
-    if (isOnly && !routed.some((each) => canServe(each, input))) {
+    const atSite = trafficAtSite(input.traffic, local)
+    if (isOnly && !atSite.routed.some((each) => canServe(each, input))) {
       faults.push({ site, reason: 'site_unserved' })
-    } else if (isOnCanary(routed, canaries, input)) faults.push({ site, reason: 'site_on_canary' })
+    } else if (isOnCanary(atSite, canaries, input)) faults.push({ site, reason: 'site_on_canary' })
   }
   for (const site of expired) faults.push({ site, reason: 'site_unserved' })
   return {
@@ -87,15 +87,15 @@ function findSitesWithExpiry(input: SiteInput): Set<string> {
 }
 
 /** Returns true if an operator has taken the instance, or its whole cluster, out of traffic. */
-function isSetAside(instance: Instance, { plan, isWithdrawn }: SiteInput): boolean {
+function isSetAside(instance: Instance, { traffic: { plan } }: SiteInput): boolean {
   const status = plan.excluded.get(instance)
   // The source of an imported instance may have drained it.
   if (isWithdrawn(instance) || status === INSTANCE_STATUS.DRAINED) return true
   return isSplitByCluster(plan.route) && hasZeroShare(instance, plan)
 }
 
-function canServe(instance: Instance, { plan, isPublishable }: SiteInput): boolean {
-  return isHealthy(plan.statusOf(instance)) && isPublishable(instance.ip)
+function canServe(instance: Instance, { isPublishable }: SiteInput): boolean {
+  return isHealthy(instanceStatusOf(instance)) && isPublishable(instance.ip)
 }
 
 function isSplitByCluster({ split }: Route): boolean {
@@ -119,15 +119,13 @@ function findCanaryParts(route: Route): readonly number[] {
  * judged apart, because a stable instance with only an IPv6 address is of no use to an IPv4 client.
  */
 function isOnCanary(
-  routed: readonly Instance[],
+  { plan, routed, chosen, isProtected, capacity }: Traffic,
   canaries: readonly number[],
   input: SiteInput,
 ): boolean {
-  const { plan, mode } = input
+  const { mode } = input
   const isCanary = (instance: Instance): boolean => canaries.includes(partOf(instance, plan))
   if (canaries.length === 0 || !routed.some(isCanary)) return false
-  const near = onSide(routed, dnsSideOf(routed))
-  const { chosen, isProtected, capacity } = chooseCandidates(near, plan.protectThreshold, false)
   const spills = mode === 'spill' && capacity * OVERPROVISIONING < 1
   if (spills || (isProtected && mode !== 'only')) return false
   const hasIPv6 = (instance: Instance): boolean =>

@@ -3,7 +3,7 @@ import type { Instance } from '../registry/instance.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { serviceRoutingOf } from './imported-routes.ts'
 import { instanceStatusOf, isCandidate } from './instance-status.ts'
-import { planServiceRoute } from './route-plan.ts'
+import { trafficOf } from './traffic.ts'
 
 /**
  * Returns the instances that serve the same callers as one of them, whatever their health. Those
@@ -16,7 +16,7 @@ export function listTrafficSharers(
 ): readonly Instance[] {
   const own = service.instances.get(key)
   if (own === undefined) return []
-  const { excluded } = planServiceRoute(service, serviceRoutingOf(service).route, false)
+  const { excluded } = trafficOf(service, serviceRoutingOf(service).route, false).plan
   return service.instances.list.filter(
     (other) =>
       other !== own &&

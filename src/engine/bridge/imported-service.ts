@@ -5,6 +5,7 @@ import { isListStale, type CatalogCounts } from '../../core/bridge/service-count
 import type { InitialImport } from '../../core/bridge/initial-import.ts'
 import {
   ORIGIN_KEY,
+  isOnline,
   type BridgePlace,
   type RemoteInstance,
 } from '../../core/bridge/remote-instance.ts'
@@ -30,6 +31,7 @@ import type { DubboConfigs } from './dubbo-configs.ts'
 import { ExportedService } from './exported-service.ts'
 import { PersistentFollower, type PersistentFollowerDeps } from './persistent-follower.ts'
 import { SourceRoutes } from './source-routes.ts'
+import { isDisabled } from '../../core/routing/instance-status.ts'
 
 /**
  * How long the remote registry may be unreachable before imported instances are health-checked
@@ -300,7 +302,7 @@ export class ImportedService {
       place,
       local: this.#localInstances,
       ended: this.#reviewEnded(),
-      remote: this.#remoteList?.filter(({ enabled, persistent }) => enabled || !persistent),
+      remote: this.#remoteList?.filter((remote) => isOnline(remote) || !remote.persistent),
       confirmed: this.#confirmed,
       missing: this.#missing,
       areListsComplete: this.#firstLists.isComplete(now),
@@ -338,7 +340,7 @@ export class ImportedService {
     const local = this.#localInstances
     const ended = new Set(local.filter((own) => this.#hasEnded(own)).map(({ key }) => key))
     const parked = local
-      .filter(({ override, enabled, weight }) => override && (!enabled || weight === 0))
+      .filter((own) => own.override && (isDisabled(own) || own.weight === 0))
       .filter(({ key }) => !ended.has(key) || this.#parked.has(key))
     if (this.#remoteList !== undefined) {
       const live = findLiveAddresses(parked.length === 0 ? [] : this.#remoteList)

@@ -13,7 +13,7 @@ import { emptyService, type RegistryService } from '../../core/registry/state.ts
 import { mayBeRefused, type GuardOptions } from '../../core/risks/exceptions.ts'
 import { findReplacement, type Replacement } from '../../core/risks/replacement.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
-import { disable, isInService, undrain } from '../../core/routing/impact.ts'
+import { disable, undrain } from '../../core/routing/impact.ts'
 import type { Action, AdminAction, DrainHosts, ReadService, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import {
@@ -39,6 +39,7 @@ import {
   type PolicyOutcome,
 } from './policy-edit.ts'
 import { forecastEdit, type ServiceEdit } from './service-edit.ts'
+import { isInService } from '../../core/routing/instance-status.ts'
 
 export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
 

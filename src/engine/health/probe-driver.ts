@@ -13,7 +13,6 @@ import { hasDeclaredCheck } from '../../core/registry/clusters.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
-import { isInService } from '../../core/routing/impact.ts'
 import type { EnginePorts } from '../ports.ts'
 import { CheckGaps } from './check-gaps.ts'
 import type { CheckLateness } from './check-lateness.ts'
@@ -30,6 +29,7 @@ import { CutOffDetector } from './cut-off-detector.ts'
 import { HurriedChecks } from './hurried-checks.ts'
 import { NO_OPINION, SecondOpinions, type OpinionQueries } from './second-opinions.ts'
 import type { SwitchStore } from './switches.ts'
+import { isInService } from '../../core/routing/instance-status.ts'
 
 /** An instance that fails as it returns is probably starting, and gets this many quick checks. */
 const STARTING_CHECKS = 30

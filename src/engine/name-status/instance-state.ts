@@ -1,5 +1,11 @@
 import type { FailureReason, InstanceStateCode, StateReason } from '../../api/services.ts'
-import { instanceStatusOf, INSTANCE_STATUS } from '../../core/routing/instance-status.ts'
+import {
+  instanceStatusOf,
+  INSTANCE_STATUS,
+  hasDrain,
+  isDisabled,
+  outOfCachesAt,
+} from '../../core/routing/instance-status.ts'
 import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
 
 /**
@@ -8,8 +14,8 @@ import { leaseKindOf, type Instance } from '../../core/registry/instance.ts'
  */
 export function instanceStateOf(instance: Instance): InstanceStateCode {
   const status = instanceStatusOf(instance)
-  if (!instance.enabled || status === INSTANCE_STATUS.WEIGHT_ZERO) return 'off'
-  if (instance.drain !== undefined) return 'draining'
+  if (isDisabled(instance) || status === INSTANCE_STATUS.WEIGHT_ZERO) return 'off'
+  if (hasDrain(instance)) return 'draining'
   return status === INSTANCE_STATUS.HEALTHY ? 'well' : 'unhealthy'
 }
 
@@ -17,9 +23,9 @@ export function instanceStateOf(instance: Instance): InstanceStateCode {
 export function stateReasonOf(instance: Instance, wall: number): StateReason | undefined {
   const state = instanceStateOf(instance)
   if (state === 'well') return undefined
-  if (state === 'off') return instance.enabled ? 'weight_zero' : 'switched_off'
+  if (state === 'off') return isDisabled(instance) ? 'switched_off' : 'weight_zero'
   if (state === 'draining') {
-    return wall >= (instance.drain?.clearAt ?? 0) ? 'safe_to_stop' : 'draining'
+    return wall >= (outOfCachesAt(instance) ?? 0) ? 'safe_to_stop' : 'draining'
   }
   return failureReasonOf(instance)
 }

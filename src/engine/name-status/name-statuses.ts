@@ -15,7 +15,6 @@ import {
   isOrdinary,
   isUp,
   isVacant,
-  isWithdrawn,
   severityOf,
   worstStatusOf,
   type ServiceStatuses,
@@ -40,6 +39,7 @@ import type { Registry } from '../registry/registry.ts'
 import { TimeSlicer } from '../time/time-slicer.ts'
 import { Vacancies, type VacanciesDeps } from './vacancies.ts'
 import { configuredLocality, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import { isWithdrawn } from '../../core/routing/instance-status.ts'
 
 const TICK_MS = millis(1_000)
 /** Number of services and instances evaluated per event-loop tick, about a millisecond of work. */

@@ -20,6 +20,7 @@ import type { Registry } from '../registry/registry.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import { visitServices } from '../registry/visit-services.ts'
 import { isHiddenFromClients, isOfferedToClients } from '../../core/routing/routed-list.ts'
+import { isDisabled, isTakenOut } from '../../core/routing/instance-status.ts'
 
 const TOPIC = 'host-traffic'
 /** Each member scans its registry before it replies. */
@@ -93,10 +94,10 @@ export class HostTraffic {
     const { subscriptions, queries } = this.#deps
     for (const instance of instances.list) {
       if (canonicalHostOf(instance) !== host) continue
-      const { key, ip, port, cluster, kind, enabled, drain } = instance
+      const { key, ip, port, cluster, kind } = instance
       const isHidden = isHiddenFromClients(service, key)
       const clients = isHidden ? subscriptions.listUnconfirmed(ref, key, SUBSCRIBERS_MAX) : []
-      if (!enabled && clients.length === 0) continue
+      if (isDisabled(instance) && clients.length === 0) continue
       const { namespace, group, name } = ref
       yield {
         member: queries?.self ?? '',
@@ -107,7 +108,7 @@ export class HostTraffic {
         port,
         cluster,
         isEphemeral: kind === 'ephemeral',
-        isInDns: enabled && drain === undefined,
+        isInDns: !isTakenOut(instance),
         isInNacos: isOfferedToClients(instance),
         subscribers: clients.map((client) => formatAddress(client.ip, client.port)),
       }

@@ -30,6 +30,7 @@ import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
 import type { HostRules } from '../drains/host-rules.ts'
 import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import { hasDrain } from '../../core/routing/instance-status.ts'
 
 /** The number of service names in a host's summary. */
 const SERVICES_MAX = 3
@@ -174,7 +175,7 @@ export class HostQueries {
           instance,
           ...condition,
           isLast,
-          leavesNameDown: hasNameDown && instance.drain !== undefined,
+          leavesNameDown: hasNameDown && hasDrain(instance),
           isKept: rule !== undefined,
           ...impact,
         })

@@ -13,7 +13,6 @@ import {
 } from '../../core/registry/state.ts'
 import type { BrokenReplica } from '../../core/roles/broken-replicas.ts'
 import { OBSTACLE_TEXTS } from '../../core/roles/following.ts'
-import { isWithdrawn } from '../../core/routing/name-status.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import type { CheckGap } from '../health/check-gaps.ts'
 import type { ProbeDriver } from '../health/probe-driver.ts'
@@ -24,6 +23,7 @@ import type { RoleDriver } from '../roles/role-driver.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
 import { visitServices } from '../registry/visit-services.ts'
+import { isWithdrawn } from '../../core/routing/instance-status.ts'
 
 /** The number of hosts, and of databases, that are reported. */
 const LISTED_MAX = 20

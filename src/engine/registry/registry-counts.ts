@@ -1,6 +1,7 @@
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKind, NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
+import { isDisabled } from '../../core/routing/instance-status.ts'
 
 export type CountedInstanceState = 'healthy' | 'unhealthy' | 'disabled'
 
@@ -51,6 +52,6 @@ function isCountedSame(a: Instance | undefined, b: Instance): boolean {
 }
 
 function stateOf(instance: Instance): CountedInstanceState {
-  if (!instance.enabled) return 'disabled'
+  if (isDisabled(instance)) return 'disabled'
   return instance.healthy ? 'healthy' : 'unhealthy'
 }

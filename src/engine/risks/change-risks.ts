@@ -18,7 +18,7 @@ import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts
 import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
 import { findGainersWithSharedTargets } from '../../core/definitions/shared-target-risks.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
-import { applyIntent, isInService } from '../../core/routing/impact.ts'
+import { applyIntent } from '../../core/routing/impact.ts'
 import { compareServices } from '../../core/risks/service-impact.ts'
 import type { GuardRequest } from '../../core/risks/exceptions.ts'
 import { canonicalHost } from '../../kernel/address.ts'
@@ -33,6 +33,7 @@ import { ScanQueue } from '../time/scan-queue.ts'
 import type { LocalNames } from './local-names.ts'
 import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.ts'
 import { UpstreamFacts } from './upstream-facts.ts'
+import { isInService } from '../../core/routing/instance-status.ts'
 
 interface Deps
   extends

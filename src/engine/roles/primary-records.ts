@@ -30,7 +30,6 @@ import {
   type PrimaryChange,
   type PrimaryRecord,
 } from '../../core/roles/primary-record.ts'
-import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
@@ -44,6 +43,7 @@ import {
   type MaybePromise,
   type StoreClient,
 } from '../store/store-client.ts'
+import { isWithdrawn } from '../../core/routing/instance-status.ts'
 
 export interface AppliedRecord {
   readonly record: PrimaryRecord

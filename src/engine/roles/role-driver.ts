@@ -50,7 +50,6 @@ import {
 } from '../../core/roles/primary-record.ts'
 import type { ReceivedResult, SharedResult } from '../../core/roles/role-messages.ts'
 import { UnknownSources } from '../../core/roles/unknown-sources.ts'
-import { isWithdrawn } from '../../core/routing/name-status.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { CheckEvent } from '../health/check-results.ts'
@@ -62,6 +61,7 @@ import type { StoreClient } from '../store/store-client.ts'
 import type { PrimaryRecords } from './primary-records.ts'
 import { REACH_MS, RoleExchange, type MessageOrigin } from './role-exchange.ts'
 import { isSameFinding, ServiceResults } from './service-results.ts'
+import { isWithdrawn, outOfDnsAt } from '../../core/routing/instance-status.ts'
 
 const TICK_MS = millis(50)
 /** How long changes are collected before they are sent or published together. */
@@ -597,7 +597,7 @@ export class RoleDriver implements Disposable {
         key,
         address: addressOf(instance),
         mergesData: check.checker.type === 'MYSQL',
-        drainedAt: instance.drain?.outAt,
+        drainedAt: outOfDnsAt(instance),
         isWithdrawn: isWithdrawn(instance),
         seen,
       })

@@ -1,10 +1,11 @@
 import { Instances } from '../../../src/core/registry/instances.ts'
 import { describe, expect, test } from 'vitest'
 import { parseClusterName, parseHost, parsePort } from '../../../src/core/registry/ids.ts'
-import { inClusters, isProtected, preferredInstances } from '../../../src/core/registry/select.ts'
+import { inClusters, isProtected } from '../../../src/core/registry/select.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { emptyService, type RegistryService } from '../../../src/core/registry/state.ts'
 import { instance, ref } from './build.ts'
+import { preferredInstances } from '../../../src/core/routing/routed-list.ts'
 
 function serviceOf(...all: readonly Instance[]): RegistryService {
   return { ...emptyService(ref('orders')), instances: Instances.of(all) }

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { preferredInstances } from '../../../src/core/registry/select.ts'
 import { findService } from '../../../src/core/registry/state.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { bridge } from '../../core/bridge/build.ts'
@@ -9,6 +8,7 @@ import { MINUTE, OPTIONS, pass, SECOND } from '../bridged.ts'
 import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemberRegistry } from './member-registry.ts'
+import { preferredInstances } from '../../../src/core/routing/routed-list.ts'
 
 const SERVICES = 5
 

@@ -5,7 +5,6 @@ import type { DataId } from '../../../src/core/config/ids.ts'
 import { connectionId, type NamespaceId } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { DEFAULT_LEASE_TIMES } from '../../../src/core/registry/lease-times.ts'
-import { preferredInstances } from '../../../src/core/registry/select.ts'
 import {
   findService,
   serviceId,
@@ -22,6 +21,7 @@ import type {
 } from '../../../src/engine/ports.ts'
 import { toWrite } from '../grants.ts'
 import { SharedConfigs } from '../shared-configs.ts'
+import { preferredInstances } from '../../../src/core/routing/routed-list.ts'
 
 let connections = 0
 

@@ -9,7 +9,6 @@ import { usesRoles } from '../../../core/registry/routing.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import { addressOf, NO_RECORD, type PrimaryRecord } from '../../../core/roles/primary-record.ts'
 import { isStranger } from '../../../core/roles/replication.ts'
-import { isWithdrawn } from '../../../core/routing/name-status.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -18,6 +17,7 @@ import { isoDate, jsonReply } from './json-replies.ts'
 import { parsePrecondition } from '../precondition.ts'
 import { noServiceError } from './instance-params.ts'
 import { exactly } from './exact-fields.ts'
+import { isWithdrawn } from '../../../core/routing/instance-status.ts'
 
 const SERVERS_MAX = 1_000
 

@@ -2,6 +2,7 @@ import { partitionPoint } from '../../../kernel/binary-search.ts'
 import type { Instance } from '../../registry/instance.ts'
 import type { ServiceRef } from '../../registry/state.ts'
 import { byCodePoint } from '../../registry/apply-changes.ts'
+import { isDisabled } from '../../routing/instance-status.ts'
 
 /**
  * An instance registered at an IP address, with the fields shown in that address's TXT records.
@@ -13,8 +14,8 @@ export interface HostReference extends Pick<Instance, 'key' | 'port' | 'cluster'
 }
 
 export function toHostReference(ref: ServiceRef, instance: Instance): HostReference {
-  const { key, port, cluster, weight, healthy, enabled } = instance
-  return { ref, key, port, cluster, weight, isUp: healthy && enabled }
+  const { key, port, cluster, weight, healthy } = instance
+  return { ref, key, port, cluster, weight, isUp: healthy && !isDisabled(instance) }
 }
 
 /**

@@ -1,7 +1,6 @@
 import { DEFAULT_CLUSTER, type ClusterName } from '../../registry/ids.ts'
 import type { Instance } from '../../registry/instance.ts'
 import type { Route } from '../../registry/routing.ts'
-import { onSide, type FailoverSide } from '../../registry/select.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { encodeLabel } from '../labels.ts'
 import { LABEL_MAX } from '../name.ts'
@@ -24,7 +23,12 @@ import {
   type AnswerPolicy,
 } from '../../routing/answer-policy.ts'
 import type { BlockBuilder } from './block-builder.ts'
-import { chooseCandidates, dnsSideOf, type Candidates } from '../../routing/candidates.ts'
+import {
+  trafficAtSite,
+  trafficOf,
+  trafficOnBothSides,
+  type Traffic,
+} from '../../routing/traffic.ts'
 import { mergeByAddress, protocolToken, type MergedHosts } from './record-targets.ts'
 import { buildCnames, usesMixedCnames, type NamingOptions } from './cname-targets.ts'
 import { buildInstanceRows, type RowOptions } from './instance-rows.ts'
@@ -34,8 +38,6 @@ import {
   applySplit,
   lacksRoles,
   partOf,
-  planServiceRoute,
-  routedInstances,
   usesPercents,
   type RoutePlan,
 } from '../../routing/route-plan.ts'
@@ -80,13 +82,14 @@ export function buildServiceBlock(
 ): ServiceBuildResult {
   const instances = service.instances.list
   const route = routeOf(service, name)
-  const plan = planServiceRoute(service, route, options.failOpen)
+  const whole = trafficOf(service, route, options.failOpen)
+  const { plan } = whole
   const { selections, sections } = planSections(instances)
-  const hasFailoverSplit = dnsSideOf(routedInstances(instances, plan)) !== 'any'
-  const inputs: readonly SectionInput[] = hasFailoverSplit
-    ? [...selections, { label: undefined, instances, includesFailover: true }]
-    : selections
-  const sectionsEnd = SERVICE.SECTIONS + inputs.length * SECTION.SIZE
+  const hasFailoverSplit = whole.side !== 'any'
+  const traffics = [whole]
+  for (const { instances: local } of selections.slice(1)) traffics.push(trafficAtSite(whole, local))
+  if (hasFailoverSplit) traffics.push(trafficOnBothSides(whole))
+  const sectionsEnd = SERVICE.SECTIONS + traffics.length * SECTION.SIZE
   builder.reset(sectionsEnd + (route.isByRole ? ROLES_UNTIL_BYTES : 0))
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
   builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
@@ -104,25 +107,19 @@ export function buildServiceBlock(
   const hosts = { service, naming: options, isDualStack: usesMetadataIPv6(service.settings) }
   const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts, plan }
   let unpublished = 0
-  let overall: Candidates = NO_CANDIDATES
   const chosenBySection: (readonly Instance[])[] = []
-  for (const [i, selection] of inputs.entries()) {
-    const routed = routedInstances(selection.instances, plan)
-    const side = selection.includesFailover === true ? 'any' : dnsSideOf(routed)
-    const chosen = chooseCandidates(onSide(routed, side), plan.protectThreshold, plan.failOpen)
+  for (const [i, traffic] of traffics.entries()) {
     const at = SERVICE.SECTIONS + i * SECTION.SIZE
-    const skipped = buildSection(builder, at, chosen, side, sectionOptions)
-    buildCluster(builder, at, selection.label)
-    chosenBySection.push(chosen.chosen)
-    if (i > 0) continue
-    overall = chosen
-    unpublished = skipped
+    const skipped = buildSection(builder, at, traffic, sectionOptions)
+    buildCluster(builder, at, selections[i]?.label)
+    chosenBySection.push(traffic.chosen)
+    if (i === 0) unpublished = skipped
   }
   if (hasTokens) buildMongoOptions(builder, service)
-  buildServiceTxt(builder, service, overall, hashLabel, ttl)
+  buildServiceTxt(builder, service, whole, hashLabel, ttl)
   buildRoutingNotes(builder, service, plan, chosenBySection, name)
   buildInstanceRows(builder, instances, sectionOptions, plan.excluded)
-  return { unpublished, isLive: route.isByRole || overall.chosen.length > 0 }
+  return { unpublished, isLive: route.isByRole || whole.chosen.length > 0 }
 }
 
 /** Returns the route of a service's extra name, or of its own name if `name` is undefined. */
@@ -141,8 +138,6 @@ const SIDE_FLAGS = {
   here: SECTION_FLAG.LOCAL_ONLY,
   there: SECTION_FLAG.FAILOVER_ONLY,
 } as const
-
-const NO_CANDIDATES: Candidates = chooseCandidates([], 0, false)
 
 const MODES = {
   off: LOCALITY.OFF,
@@ -169,11 +164,6 @@ interface SectionInput {
    */
   readonly label: string | undefined
   readonly instances: readonly Instance[]
-  /**
-   * True if failover instances in other data centres are served together with the local ones, as
-   * `_all` queries require.
-   */
-  readonly includesFailover?: boolean
 }
 
 /**
@@ -238,29 +228,28 @@ interface SectionOptions extends RowOptions {
 function buildSection(
   builder: BlockBuilder,
   at: number,
-  candidates: Candidates,
-  side: FailoverSide,
+  traffic: Traffic,
   options: SectionOptions,
 ): number {
   const { plan } = options
   const isSplit = plan.route.split.length > 0
   const { v4, v6, named } = isSplit
-    ? splitByType(candidates.chosen, options)
-    : mergeByAddress(candidates.chosen, options.hosts.isDualStack)
+    ? splitByType(traffic.chosen, options)
+    : mergeByAddress(traffic.chosen, options.hosts.isDualStack)
   const isV4Uneven = isSplit || isUneven(v4)
   const isV6Uneven = isSplit || isUneven(v6)
   const flags =
-    (candidates.isProtected ? SECTION_FLAG.PROTECTED : 0) |
-    (candidates.includesClosed ? SECTION_FLAG.INCLUDES_CLOSED : 0) |
+    (traffic.isProtected ? SECTION_FLAG.PROTECTED : 0) |
+    (traffic.includesClosed ? SECTION_FLAG.INCLUDES_CLOSED : 0) |
     (options.hasTokens ? SECTION_FLAG.TOKENS : 0) |
-    SIDE_FLAGS[side] |
+    SIDE_FLAGS[traffic.side] |
     (isSplit ? SECTION_FLAG.SPLIT : 0) |
     (isV4Uneven ? SECTION_FLAG.A_UNEQUAL : 0) |
     (isV6Uneven ? SECTION_FLAG.AAAA_UNEQUAL : 0)
   builder.setInt32(at + SECTION.FLAGS, flags)
-  builder.setFloat64(at + SECTION.CAPACITY, candidates.capacity)
-  builder.setInt32(at + SECTION.HEALTHY, candidates.healthy)
-  builder.setInt32(at + SECTION.TOTAL, candidates.total)
+  builder.setFloat64(at + SECTION.CAPACITY, traffic.capacity)
+  builder.setInt32(at + SECTION.HEALTHY, traffic.healthy)
+  builder.setInt32(at + SECTION.TOTAL, traffic.total)
   builder.setInt32(at + SECTION.A_COUNT, v4.length)
   builder.setInt32(at + SECTION.A_TABLE, buildAddressTable(builder, v4, isV4Uneven))
   builder.setInt32(at + SECTION.AAAA_COUNT, v6.length)
@@ -269,11 +258,11 @@ function buildSection(
     builder.addFlag(at + SECTION.FLAGS, SECTION_FLAG.CNAME)
     if (at === SERVICE.SECTIONS) builder.addFlag(BLOCK.FLAGS, BLOCK_FLAG.CNAME)
   }
-  if (!isSplit) return buildSrvs(builder, at, candidates.chosen, options)
-  const targets = candidates.chosen.filter(({ ip }) => isPublishableHost(ip))
+  if (!isSplit) return buildSrvs(builder, at, traffic.chosen, options)
+  const targets = traffic.chosen.filter(({ ip }) => isPublishableHost(ip))
   const findPart = usesPercents(targets, plan) ? (item: Instance) => partOf(item, plan) : undefined
   buildSrvs(builder, at, applySplit(targets, plan), options, findPart)
-  return candidates.chosen.length - targets.length
+  return traffic.chosen.length - targets.length
 }
 
 /**

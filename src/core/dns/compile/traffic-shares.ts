@@ -2,9 +2,9 @@ import type { Instance } from '../../registry/instance.ts'
 import type { RouteSummary } from '../../registry/route-summary.ts'
 import type { RegistryService } from '../../registry/state.ts'
 import { isPublishableHost } from './address.ts'
-import { chooseForRoute } from '../../routing/candidates.ts'
 import { applySplit, summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 import { routeOf } from './service-block.ts'
+import { trafficOf } from '../../routing/traffic.ts'
 
 /**
  * How DNS answers are distributed among a service's instances, for display. Computed with the same
@@ -25,7 +25,7 @@ export function computeTrafficShares(
   failOpen: boolean,
   name?: string,
 ): TrafficShares {
-  const { plan, chosen, isProtected } = chooseForRoute(service, routeOf(service, name), failOpen)
+  const { plan, chosen, isProtected } = trafficOf(service, routeOf(service, name), failOpen)
   const returned = applySplit(
     chosen.filter(({ ip }) => isPublishableHost(ip)),
     plan,

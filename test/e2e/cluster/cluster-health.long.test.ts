@@ -188,7 +188,11 @@ test.skipIf(!CAN_RUN)(
     const all = [a, b, c]
     await expectHealthy(all)
     const healthy = /^Healthy: tolerates the loss of 1 member\n/
-    expect(await statusOf(a, true)).toEqual({ code: 0, text: expect.stringMatching(healthy) })
+    // Each request assesses the cluster anew. So soon after a restart, a late reply from a member
+    // or from etcd can degrade one assessment although the previous one found no problem.
+    await eventually(async () => {
+      expect(await statusOf(a, true)).toEqual({ code: 0, text: expect.stringMatching(healthy) })
+    })
     await expectAlerts(all)
 
     writeFileSync(join(c.folder, 'zones/a.test.zone'), `${ZONE}www A 10.0.0.2\n`)

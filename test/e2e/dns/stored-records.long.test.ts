@@ -41,10 +41,19 @@ test.skipIf(!HAS_KNOT)('Knot follows a stored zone from its file to a restore', 
     '--server.drain=0s',
   ]
   const transfer = async (): Promise<string> => {
-    await sameSerial(primaryPort, port, ZONE)
-    const records = await axfr(port, ZONE)
-    expect(records).toEqual(await axfr(primaryPort, ZONE, '-y', KEY))
-    return records.join('\n')
+    // After a restore, the primary raises its serial by itself, possibly between the two transfers.
+    // They are then repeated. Transfers of one serial must be equal at the first attempt.
+    const { ofSecondary, ofPrimary } = await eventually(async () => {
+      const serial = await sameSerial(primaryPort, port, ZONE)
+      const transfers = {
+        ofSecondary: await axfr(port, ZONE),
+        ofPrimary: await axfr(primaryPort, ZONE, '-y', KEY),
+      }
+      expect(await serialOf(primaryPort, ZONE)).toBe(serial)
+      return transfers
+    })
+    expect(ofSecondary).toEqual(ofPrimary)
+    return ofSecondary.join('\n')
   }
   await using first = await TestServer.start({ flags }, folder)
   await using _ = Secondary.knot({ folder, primaryPort, port, zones: [ZONE] })

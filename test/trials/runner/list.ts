@@ -154,6 +154,7 @@ export const TRIALS: readonly Trial[] = [
       ...(name === 'chores' ? [] : ['--slips']),
     ],
   })),
+  { name: 'npm-commands', isOnHost: true, command: () => ['install/npm-commands.ts'] },
   {
     name: 'benchmarks',
     isOnHost: true,

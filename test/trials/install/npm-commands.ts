@@ -1,3 +1,6 @@
+// Runs the host's npm as the first command in fresh clones: `npm pack`, `npm install` of a path and
+// of a Git URL, and `npm ci`. Needs an npm registry and dig, and takes no arguments.
+import assert from 'node:assert/strict'
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
@@ -13,26 +16,25 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { eventually } from '../../support/eventually.ts'
 import { freePort } from '../../support/free-port.ts'
 import { sendRequest } from '../../support/send-request.ts'
-import { downloadEnvironment } from '../../support/environment.ts'
+import { downloadEnvironment, isolateEnvironment } from '../../support/environment.ts'
 
-/** Each test runs the host's npm as the first command in a fresh clone. Needs an npm registry. */
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
-const SLOW = { timeout: 1_800_000 }
 const INHERITED = /^(ESBUILD_|NODE_(ENV|COMPILE))/
 const root = mkdtempSync(join(tmpdir(), 'cairn-fresh-clone-'))
 const origin = join(root, 'origin')
+isolateEnvironment(process.env, root)
 
-/** A user's environment: without the pinned Node and without what `npm test` exports. */
+/** A user's environment: without the pinned Node and without what `npm run` exports. */
 const env = {
   ...Object.fromEntries(
     Object.entries(downloadEnvironment()).filter(([name]) => !INHERITED.test(name)),
   ),
   PATH: (process.env['PATH'] ?? '')
     .split(':')
-    .filter((directory) => !directory.startsWith(ROOT))
+    .filter((directory) => !directory.includes('/node_modules/'))
     .join(':'),
   npm_config_prefer_offline: 'true',
   npm_config_audit: 'false',
@@ -59,8 +61,8 @@ async function addTarballUrls(lockfile: string): Promise<void> {
   writeFileSync(lockfile, `${JSON.stringify(lock, undefined, 2)}\n`)
 }
 
-// The origin holds the working tree, so that uncommitted changes are tested too.
-beforeAll(async () => {
+/** Commits the working tree to the origin, so that uncommitted changes are tested too. */
+async function createOrigin(): Promise<void> {
   const files = await run(ROOT, 'git', 'ls-files', '-z', '-co', '--exclude-standard')
   for (const file of files.split('\0')) {
     if (file !== '' && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(origin, file))
@@ -78,8 +80,7 @@ beforeAll(async () => {
     'commit',
     '-qm.',
   )
-}, SLOW.timeout)
-afterAll(() => rmSync(root, { recursive: true }), SLOW.timeout)
+}
 
 async function freshClone(): Promise<string> {
   const clone = mkdtempSync(join(root, 'clone-'))
@@ -112,32 +113,32 @@ async function expectDnsAnswer(command: string): Promise<void> {
     await sendRequest(`${url}/nacos/v1/ns/instance?${instance}`, { method: 'POST' })
     const dig = (): Promise<string> =>
       run(cwd, 'dig', '+short', '@127.0.0.1', '-p', port, 'web.nacos')
-    await expect.poll(dig).toBe('127.0.0.7\n')
+    await eventually(async () => assert.equal(await dig(), '127.0.0.7\n'))
   } finally {
     server.kill('SIGTERM')
     await exited
   }
 }
 
-// The test of a git URL installs such a tarball, because npm packs the clone for it.
-test('npm pack runs npm run build, and the build answers DNS', SLOW, async () => {
-  const clone = await freshClone()
-  await run(clone, 'npm', 'pack')
-  await expectDnsAnswer(join(clone, 'dist/cairn'))
-  expect(readdirSync(clone).filter((name) => name.endsWith('.tgz'))).toHaveLength(1)
-})
+await createOrigin()
 
-test('npm install PATH builds the clone and links a command that answers DNS', SLOW, async () => {
-  await expectDnsAnswer(await install(await freshClone()))
-})
+// The step with a Git URL installs such a tarball, because npm packs the clone for it.
+console.log('npm pack runs npm run build, and the build answers DNS')
+const packed = await freshClone()
+await run(packed, 'npm', 'pack')
+await expectDnsAnswer(join(packed, 'dist/cairn'))
+assert.equal(readdirSync(packed).filter((name) => name.endsWith('.tgz')).length, 1)
 
-test('a git URL installs and answers DNS', SLOW, async () => {
-  await expectDnsAnswer(await install(`git+file://${origin}`))
-})
+console.log('npm install PATH builds the clone and links a command that answers DNS')
+await expectDnsAnswer(await install(await freshClone()))
 
-test('npm ci installs dependencies and builds nothing', SLOW, async () => {
-  const clone = await freshClone()
-  await run(clone, 'npm', 'ci')
-  expect(existsSync(join(clone, 'node_modules/fastify'))).toBe(true)
-  expect(existsSync(join(clone, 'dist'))).toBe(false)
-})
+console.log('a Git URL installs and answers DNS')
+await expectDnsAnswer(await install(`git+file://${origin}`))
+
+console.log('npm ci installs dependencies and builds nothing')
+const installed = await freshClone()
+await run(installed, 'npm', 'ci')
+assert.ok(existsSync(join(installed, 'node_modules/fastify')))
+assert.ok(!existsSync(join(installed, 'dist')))
+
+rmSync(root, { recursive: true })

@@ -53,12 +53,19 @@ jobs:
 
   fixed-seeds:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      # Tests create network and mount namespaces.
+      options: --privileged --init --shm-size=2g
     steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - run: ALL_SEEDS=1 npm run test:long -- .sim. nacos-model
+      - run: git config --system --add safe.directory '*'
+      - run: .ci/run install
+      - run: git grep -l 'seedCount(' 'test/*.test.ts' | ALL_SEEDS=1 xargs npm run test:long --
 
   properties:
     runs-on: ubuntu-latest

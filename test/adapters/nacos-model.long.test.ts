@@ -43,8 +43,8 @@ async function start(): Promise<DrivenServer & AsyncDisposable> {
 }
 
 test.each([
-  ['service', compareService, seedCount(1_500, 300)],
-  ['config', compareConfig, seedCount(300, 100)],
+  ['service', compareService, seedCount(1_500, 120)],
+  ['config', compareConfig, seedCount(300, 50)],
 ])(
   'clients see a %s as in Nacos, apart from the listed differences',
   { timeout: SLOW_MS },

@@ -9,7 +9,7 @@ import {
 } from '../../src/adapters/http2/lean/protocol-constants.ts'
 import { begin, frame, CLIENT_PREFACE, number } from '../adapters/http2/frames.ts'
 import { MemoryServer } from '../adapters/http2/memory-server.ts'
-import { runCount } from '../support/long.ts'
+import { runCount, seedCount } from '../support/long.ts'
 
 /** One in this many frames is mutated. With more, no connection would get far. */
 const CHANGED = 4
@@ -42,7 +42,7 @@ test('arbitrary frames cause no crash and do not affect other clients', () => {
   const honest = server.connect().send(CLIENT_PREFACE)
   const frames = split(dialog())
   const rng = new SeededRng(11)
-  const tries = runCount(250_000, 2_000)
+  const tries = runCount(seedCount(250_000, 80_000), 2_000)
   let count = 0
   let id = 1
   while (count < tries) {

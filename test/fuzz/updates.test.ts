@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { SeededRng } from '../../src/kernel/rng.ts'
 import { UpdateSite } from '../engine/records/update-site.ts'
-import { runCount } from '../support/long.ts'
+import { runCount, seedCount } from '../support/long.ts'
 import { encodeUpdate, sign } from '../support/update-client.ts'
 
 const RECORDS = [
@@ -44,7 +44,8 @@ test('no damaged update throws, and one that fails changes nothing', async () =>
   const member = await UpdateSite.start()
   const { store, member: engine } = member.site.fixture
   const codes = new Set<string>()
-  for (let i = 0; i < runCount(100_000, 3_000); i++) {
+  const count = runCount(seedCount(100_000, 25_000), 3_000)
+  for (let i = 0; i < count; i++) {
     const prerequisites = i % 4 === 0 ? [line(['has NAME RECORD', 'lacks NAME', 'has NAME'])] : []
     const message = encodeUpdate('lan', [...prerequisites, line(changes), line(changes)])
     message.set([i >> 8, i])

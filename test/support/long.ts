@@ -14,7 +14,10 @@ export function sampleOf<T>(all: readonly T[], count: number): readonly T[] {
   return IS_LONG ? all : all.slice(0, count)
 }
 
-/** Returns a number of random seeds: `nightly` with `ALL_SEEDS=1`, otherwise `usual`. */
+/**
+ * Returns the size of a search, such as its number of seeds: `nightly` with `ALL_SEEDS=1`, otherwise
+ * `usual`. The nightly workflow runs every test file that calls this function.
+ */
 export function seedCount(nightly: number, usual: number): number {
   return process.env['ALL_SEEDS'] === '1' ? nightly : usual
 }

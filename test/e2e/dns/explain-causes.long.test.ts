@@ -7,12 +7,13 @@ import type { DnsExplainResponse } from '../../../src/api/dns.ts'
 import type { Cause } from '../../../src/core/dns/explain/causes.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { DnsClient, rcodeOf } from '../../support/dns-client.ts'
+import { seedCount } from '../../support/long.ts'
 import { SEED } from '../../support/seed.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { makeDirectory, TestServer } from '../../support/server.ts'
 import { startUpstream } from '../risks/answers.ts'
 
-const COUNT = 1_000
+const COUNT = seedCount(1_000, 500)
 /** Only the first is in the view, and only the first two may use forwarding. */
 const CLIENTS = ['127.1.0.1', '127.2.0.1', '127.3.0.1']
 const ZONE_FILE = `$TTL 60

@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Finding } from '../../../src/app/cli/doctor/finding.ts'
 import { SeededRng } from '../../../src/kernel/rng.ts'
+import { seedCount } from '../../support/long.ts'
 import { CAN_CREATE_MACHINE, Machine } from '../../support/machine.ts'
 import { COREDNS, HAS_COREDNS, hasProgram, hasServer, recipe } from '../../support/recipe.ts'
 import { SEED } from '../../support/seed.ts'
@@ -42,7 +43,7 @@ const LOOKUPS = 300
 const DEVIATIONS_MAX = 6
 
 const rng = new SeededRng(SEED)
-const LAYOUTS = Array.from({ length: 200 }, (_, i) => drawLayout(rng, `s${i}`))
+const LAYOUTS = Array.from({ length: seedCount(200, 60) }, (_, i) => drawLayout(rng, `s${i}`))
 const ORDERS = {
   name: 'orders',
   isV6: false,
@@ -151,7 +152,7 @@ describe.skipIf(!CAN_RUN)('the shares of instances', () => {
   })
   afterAll(() => machine?.[Symbol.asyncDispose]())
 
-  test.each(['glibc', 'musl'])('hold for %s in 200 drawn layouts', (libc) => {
+  test.each(['glibc', 'musl'])(`hold for %s in ${LAYOUTS.length} drawn layouts`, (libc) => {
     const skews = []
     let withSpare = 0
     for (const isV6 of [false, true]) {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { runCount } from '../../support/long.ts'
+import { seedCount } from '../../support/long.ts'
 import { SEED } from '../../support/seed.ts'
 import { compareUpdates } from '../../support/update-diff/compare.ts'
 import { DIFFERENCES } from '../../support/update-diff/differences.ts'
@@ -12,7 +12,7 @@ const OUTCOMES = 'changed NOERROR FORMERR NOTZONE NXDOMAIN NXRRSET YXDOMAIN YXRR
 test.skipIf(!HAS_NAMED)('random updates have the same results as in BIND', async () => {
   await using stack = new AsyncDisposableStack()
   const primaries = { cairn: await startCairn(stack), bind: await startBind(stack) }
-  const count = runCount(2_000, 250)
+  const count = seedCount(2_000, 700)
   const { faults, agreed } = await compareUpdates(primaries, SEED, count)
   expect(faults.slice(0, 5).join('\n\n')).toBe('')
   expect(OUTCOMES.filter((outcome) => !agreed.has(outcome))).toEqual([])

@@ -5,7 +5,7 @@ import { readZone } from '../../../src/core/dns/zone-file/read-zone.ts'
 import { CairnError } from '../../../src/kernel/errors.ts'
 import { DnsFixture, query } from '../../core/dns/answer/fixture.ts'
 import { PathComparator } from '../../core/dns/answer/path-comparator.ts'
-import { runCount } from '../../support/long.ts'
+import { runCount, seedCount } from '../../support/long.ts'
 import { Site } from './site.ts'
 
 const APEX = parseName('lan.')
@@ -77,5 +77,5 @@ test('after each random change, a stored zone answers like its export served as 
       expect([site.dns.table.nameCount, site.records.store.tree.length]).toEqual([namesAtStart, 0])
     },
   )
-  await fc.assert(property, { numRuns: runCount(100, 4) })
+  await fc.assert(property, { numRuns: runCount(seedCount(100, 30), 4) })
 })

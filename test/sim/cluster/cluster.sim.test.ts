@@ -11,7 +11,7 @@ import { FIRST_DRAIN_SEED, FIRST_FAULTS } from './scenario.ts'
 import { ClusterSimulation, refOf, specOf } from './simulation.ts'
 
 /** Each seed takes about a second of CPU time; `run.ts` runs thousands. */
-const FIRST = Array.from({ length: seedCount(100, 15) }, (_, i) => i + 1)
+const FIRST = Array.from({ length: seedCount(100, 6) }, (_, i) => i + 1)
 const WITH_DRAINS = Array.from({ length: seedCount(30, 6) }, (_, i) => FIRST_DRAIN_SEED + i)
 /** Seeds that once found a bug. */
 const FOUND = [

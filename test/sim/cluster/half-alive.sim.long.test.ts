@@ -42,7 +42,7 @@ const REGRESSION_SEEDS = [
   // A host fails while its owner keeps stalling, and the other server misses the store's changes.
   75_447,
 ]
-const SEEDS = [...Array.from({ length: seedCount(100, 12) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
+const SEEDS = [...Array.from({ length: seedCount(100, 5) }, (_, i) => i + 1), ...REGRESSION_SEEDS]
 
 test.each(SEEDS)('half-alive members keep the bounds on liveness with seed %i', async (seed) => {
   const { violation, counts } = await runSeed(seed)

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { runCount } from '../../../support/long.ts'
+import { runCount, seedCount } from '../../../support/long.ts'
 import { query } from '../answer/fixture.ts'
 import { ForwardFixture, type FakeUpstream } from './forward-fixture.ts'
 
-const RUNS = runCount(200, 12)
+const RUNS = runCount(seedCount(200, 60), 12)
 const SOA = 'example. 600 SOA ns.example. host.example. 60'
 
 /**

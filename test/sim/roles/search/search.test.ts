@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { PrimaryRecord } from '../../../../src/core/roles/primary-record.ts'
-import { IS_LONG } from '../../../support/long.ts'
+import { IS_LONG, runCount, seedCount } from '../../../support/long.ts'
 import type { Product, Site } from './databases.ts'
 import { PLAIN_SITES, search, step, WIDE_SITES, type Finding } from './search.ts'
 import { checkResultOf, createWorld, RULES, type Rules } from './world.ts'
@@ -26,8 +26,8 @@ const LIMITS: readonly (readonly [Finding, Product, harmful: string, harmless: s
 ]
 const EXPECTED: ReadonlySet<Finding> = new Set([...LIMITS.map(([kind]) => kind), 'absent primary'])
 const SIZES = [
-  { servers: 2, events: IS_LONG ? 6 : 3 },
-  { servers: 3, events: IS_LONG ? 5 : 2 },
+  { servers: 2, events: runCount(seedCount(6, 5), 3) },
+  { servers: 3, events: runCount(seedCount(5, 4), 2) },
 ]
 const WIDE_SIZES = IS_LONG
   ? [

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { matchesGlob } from 'node:path'
 import { defineConfig, type ViteUserConfig } from 'vitest/config'
 import { BaseSequencer, parseCLI, type TestSpecification } from 'vitest/node'
-import { HANG_MS } from './test/support/eventually.ts'
+import { HANG_MS, SLOW_MS } from './test/support/eventually.ts'
 import { IS_LONG } from './test/support/long.ts'
 import SkipReporter from './test/support/skip-reporter.ts'
 import { isSampled, startsCluster } from './test/support/test-files.ts'
@@ -44,6 +44,18 @@ const DNS_E2E = [
   'dns/transfer',
   'dns/zones-reload',
 ].map((name) => `test/e2e/${name}*.test.ts`)
+/**
+ * Long tests that only compute, on simulated clocks. They pass however little CPU time they get, so
+ * `.ci/run` gives them what the cluster tests leave.
+ */
+const SIMULATIONS = [
+  'test/sim/**/!(real-servers.long).test.ts',
+  'test/engine/bridge/*.test.ts',
+  'test/engine/distro/*.test.ts',
+  'test/adapters/nacos-model.long.test.ts',
+  'test/fuzz/updates.test.ts',
+  'test/shipped/alerts.test.ts',
+]
 const HAS_OTHER_ENGINE = process.env['TESTS_DNS_ENGINE'] !== undefined
 const ROOT = `${import.meta.dirname}/`
 const PROGRAM = `${ROOT}test/support/built-program.ts`
@@ -100,7 +112,7 @@ function namedLongFiles(): string[] {
 
 /** Small but slow test files. If started last, one of them would run alone at the end. */
 const SLOW =
-  /\/(sim\/.*|(fresh-clone|packages?|readme|console-axe|bridge-ring|failover|nouns|nacos-model)\.long|fuzz\/http2|inputs\.prop)\.test\.ts$/
+  /\/(sim\/.*|(packages?|readme|console-axe|bridge-ring|failover|nouns|nacos-model)\.long|fuzz\/http2|inputs\.prop)\.test\.ts$/
 
 /** Starts slow files first. Without timings from an earlier run, Vitest orders files by size. */
 class FileOrder extends BaseSequencer {
@@ -125,13 +137,22 @@ const LONG_PROJECT = {
 const LONG_SINGLE_FILES = LONG_FILES.filter((path) => !CLUSTER_FILES.includes(path))
 const needsOwnProcess = (path: string): boolean =>
   [E2E, ...ISOLATED].some((pattern) => matchesGlob(path, pattern))
+const isSimulation = (path: string): boolean =>
+  SIMULATIONS.some((pattern) => matchesGlob(path, pattern))
 const LONG_PROJECTS = [
   { ...LONG_PROJECT, include: LONG_SINGLE_FILES.filter(needsOwnProcess) },
   {
     ...LONG_PROJECT,
     name: 'long-unit',
-    include: LONG_SINGLE_FILES.filter((path) => !needsOwnProcess(path)),
+    include: LONG_SINGLE_FILES.filter((path) => !needsOwnProcess(path) && !isSimulation(path)),
     isolate: false,
+  },
+  {
+    ...LONG_PROJECT,
+    name: 'long-simulation',
+    include: LONG_SINGLE_FILES.filter(isSimulation),
+    isolate: false,
+    testTimeout: SLOW_MS,
   },
   {
     ...LONG_PROJECT,

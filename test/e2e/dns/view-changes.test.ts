@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dataOf, dig, HAS_DIG } from '../../support/dig.ts'
 import { freeHttpPort } from '../../support/free-port.ts'
+import { IS_LONG } from '../../support/long.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import {
   eventually,
@@ -86,7 +87,7 @@ test.skipIf(!HAS_DIG)('a misspelt view is reported, and applies once it matches'
   await eventually(async () => expect((await cairn('status')).stdout).not.toContain(defect))
 })
 
-test.skipIf(!HAS_DIG)(
+test.runIf(IS_LONG && HAS_DIG)(
   'a name or alias that a setting uses stays, also over a restart',
   async () => {
     await reload('')
@@ -131,24 +132,27 @@ async function why(name: string, client: string): Promise<string> {
   return (await cairn('why', name, '--client', client)).stdout
 }
 
-test('why names the view that hides the target of a CNAME, but only to its readers', async () => {
-  await reload(`${ID} = "127.1.0.0/16"`)
-  await succeed('record', 'add', 'db.corp.example', 'CNAME', NAME, '--accept-all')
-  await succeed('record', 'add', 'gone.corp.example', 'CNAME', 'gone.nacos', '--accept-all')
-  expect(await why('db.corp.example', LAB)).toContain('dns.namespace_networks restricts')
-  expect(await why('db.corp.example', OFFICE)).toContain('10.9.0.1')
-  expect(await why('gone.corp.example', LAB)).toContain('has no answer: no service gone')
+test.runIf(IS_LONG)(
+  'why names the view that hides the target of a CNAME, but only to its readers',
+  async () => {
+    await reload(`${ID} = "127.1.0.0/16"`)
+    await succeed('record', 'add', 'db.corp.example', 'CNAME', NAME, '--accept-all')
+    await succeed('record', 'add', 'gone.corp.example', 'CNAME', 'gone.nacos', '--accept-all')
+    expect(await why('db.corp.example', LAB)).toContain('dns.namespace_networks restricts')
+    expect(await why('db.corp.example', OFFICE)).toContain('10.9.0.1')
+    expect(await why('gone.corp.example', LAB)).toContain('has no answer: no service gone')
 
-  const addUser = `${server.url}/cairn/v1/users?username=ops&password=first-of-ops`
-  await sendRequest(addUser, { method: 'POST' })
-  await sendRequest(addUser.replaceAll('ops', 'guest'), { method: 'POST' })
-  await succeed('role', 'grant', 'ops', 'admin')
-  const [key = ''] = /cairn_\S+/.exec(await succeed('key', 'add', 'guest')) ?? []
-  await succeed('auth', 'enable', '--yes')
-  const url = `${server.url}/cairn/v1/dns/explain?name=db.corp.example`
-  const text = await (
-    await sendRequest(url, { headers: { authorization: `Bearer ${key}` } })
-  ).text()
-  expect(text).toContain('NXDOMAIN')
-  expect(text).not.toContain('namespace_networks')
-})
+    const addUser = `${server.url}/cairn/v1/users?username=ops&password=first-of-ops`
+    await sendRequest(addUser, { method: 'POST' })
+    await sendRequest(addUser.replaceAll('ops', 'guest'), { method: 'POST' })
+    await succeed('role', 'grant', 'ops', 'admin')
+    const [key = ''] = /cairn_\S+/.exec(await succeed('key', 'add', 'guest')) ?? []
+    await succeed('auth', 'enable', '--yes')
+    const url = `${server.url}/cairn/v1/dns/explain?name=db.corp.example`
+    const text = await (
+      await sendRequest(url, { headers: { authorization: `Bearer ${key}` } })
+    ).text()
+    expect(text).toContain('NXDOMAIN')
+    expect(text).not.toContain('namespace_networks')
+  },
+)

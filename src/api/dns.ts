@@ -161,6 +161,8 @@ export interface ExplainedInstance {
   readonly weight: number
   readonly since: string
   readonly override?: Partial<OverrideJson> | undefined
+  /** Present if the instance is drained with its host. */
+  readonly isHostDrained?: true | undefined
   /**
    * When an ephemeral instance whose client seems to be gone is removed, and the rule that decides
    * it. `removedAt` is null while the rule suspends the removal.

@@ -11,6 +11,7 @@ import type * as overview from './overview.ts'
 import type * as primary from './primary.ts'
 import type * as records from './records.ts'
 import type * as risks from './risks.ts'
+import type * as rules from './rules.ts'
 import type * as services from './services.ts'
 import type * as webhooks from './webhooks.ts'
 
@@ -87,6 +88,7 @@ export interface ApiResponses {
   'DELETE /instance/override': services.OverrideResponse
   'GET /hosts': hosts.HostListResponse
   'GET /host': hosts.HostResponse
+  'GET /rules': rules.RulesResponse
   'DELETE /host/drain': hosts.HostDrainResponse
   'POST /hosts/drain': hosts.WholeHostDrainResponse
   'DELETE /hosts/drain': hosts.WholeHostDrainResponse

@@ -1,3 +1,4 @@
+import type { OtherDrainJson } from './rules.ts'
 import type { RouteSummary } from '../core/registry/route-summary.ts'
 import type { InstanceReason } from '../core/routing/reasons.ts'
 import type { DenialReason } from '../core/auth/denial-reason.ts'
@@ -351,6 +352,8 @@ export interface DrainResponse extends InstanceIdentityJson, GuardJson {
   readonly clearOfCachesAt?: string | undefined
   /** The clusters whose drain a DELETE request has not ended, because it must name them. */
   readonly keptClusters?: readonly string[] | undefined
+  /** The drains of other owners that a DELETE request has not ended. Absent if there are none. */
+  readonly otherDrains?: readonly OtherDrainJson[] | undefined
 }
 export interface OverrideResponse extends InstanceIdentityJson, GuardJson {
   /** The override after a POST request, or the outcome of a DELETE request, such as `ended`. */

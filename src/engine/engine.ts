@@ -1,6 +1,4 @@
-import { HostRuleWatch } from './drains/host-rule-watch.ts'
-import { ReturnChecks } from './drains/return-checks.ts'
-import { TwinOverrides } from './naming/twin-overrides.ts'
+import { ReturnChecks } from './rules/return-checks.ts'
 import { DEFAULT_POLICY } from '../core/routing/answer-policy.ts'
 import { createAuth, type AuthComponents, type AuthSettings } from './auth/auth-components.ts'
 import { joinCluster, type Cluster } from './distro/cluster-components.ts'
@@ -13,7 +11,7 @@ import { Catalog } from './naming/catalog.ts'
 import { ChangeLogger } from './registry/change-logger.ts'
 import { Registry } from './registry/registry.ts'
 import type { Distro } from './distro/distro.ts'
-import { Drains } from './drains/drains.ts'
+import { DrainSchedule } from './rules/drain-schedule.ts'
 import type { RegistryChange } from '../core/registry/changes.ts'
 import { HttpRegistrations } from './naming/http-registrations.ts'
 import { ClientConnections } from './naming/connections.ts'
@@ -36,9 +34,9 @@ import { Namespaces } from './namespaces/namespaces.ts'
 import { NamespaceAliases, type DnsAliases } from './namespaces/namespace-aliases.ts'
 import { NameCollisions } from './naming/name-collisions.ts'
 import { Definitions } from './definitions/definitions.ts'
-import { MetadataEdits } from './naming/metadata-edits.ts'
+import { MetadataEdits } from './changes/metadata-edits.ts'
 import { Naming } from './naming/naming.ts'
-import { InstanceOverrides } from './naming/overrides.ts'
+import { InstanceOverrides } from './rules/overrides.ts'
 import type { LoadMonitor } from './time/load-monitor.ts'
 import { ProbeDriver } from './health/probe-driver.ts'
 import { StallDetector } from './time/stall-detector.ts'
@@ -65,11 +63,12 @@ import { ListClock } from './time/list-clock.ts'
 import type { ConnectionEvidence } from '../core/health/lease-verdict.ts'
 import { NamespaceAccess } from './namespaces/namespace-access.ts'
 import { trackUnencryptedConfigs } from './config/unencrypted-configs.ts'
-import { HostDrains } from './drains/host-drains.ts'
-import { HostRules } from './drains/host-rules.ts'
-import { LateHostRules } from './drains/late-host-rules.ts'
-import { AddressRules } from './naming/address-rules.ts'
-import { RuleExpiry } from './store/rule-expiry.ts'
+import { HostDrains } from './rules/host-drains.ts'
+import { FormerForms } from './rules/former-forms.ts'
+import { InstanceDrains } from './rules/instance-drains.ts'
+import { RuleBook } from './rules/rule-book.ts'
+import { RuleEnds } from './rules/rule-ends.ts'
+import { Rules } from './rules/rules.ts'
 
 export interface EngineSettings extends QuerySettings, AuthSettings {
   readonly limits: NamingLimits
@@ -98,6 +97,8 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly guardedChanges: GuardedChanges
   readonly releases: Releases
   readonly overrides: InstanceOverrides
+  readonly rules: Rules
+  readonly instanceDrains: InstanceDrains
   readonly hostDrains: HostDrains
   readonly returnChecks: ReturnChecks
   readonly catalog: Catalog
@@ -123,7 +124,7 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly watches: ConfigStore['watches']
   readonly serviceNames: FuzzyWatches<ReadServices>
   readonly configNames: FuzzyWatches<ReadConfigs>
-  readonly drains: Drains
+  readonly drains: DrainSchedule
   readonly listClock: ListClock
   /** The setting `dns.fail_open`, which routed instance lists follow. */
   readonly failOpen: boolean
@@ -192,7 +193,15 @@ export function createEngine(
     },
     settings.health,
   )
-  const drains = new Drains(ports, registry, settings.answers ?? DEFAULT_POLICY)
+  const drains = new DrainSchedule(ports, registry, settings.answers ?? DEFAULT_POLICY)
+
+  // Rules
+  const isReady = (): boolean => distroOf()?.isReady !== false
+  const ruleDeps = { registry, durable, clock, expiryClock, isReady }
+  const book = new RuleBook({ ...ruleDeps, schedule: drains })
+  const former = new FormerForms({ ...ruleDeps, book, featureGate })
+  const rules = new Rules({ ...ruleDeps, book, former, checkReady: () => distroOf()?.checkReady() })
+  const ruleEnds = new RuleEnds({ ...ruleDeps, book, rules })
 
   // Namespaces and instance validation
   const aliases = new NamespaceAliases(registry, settings.aliases)
@@ -206,12 +215,10 @@ export function createEngine(
     settings.limits.namespacesMax,
   )
   const collisions = new NameCollisions(registry, namespaces, aliases, telemetry)
-  const ruleExpiry = new RuleExpiry(clock, expiryClock)
-  const hostRules = new HostRules({ durable, clock, ruleExpiry })
   const builder = new InstanceBuilder(
     registry,
-    drains,
-    { clock, expiryClock, telemetry, featureGate, hostRules },
+    book,
+    { clock, telemetry, featureGate, inheritFormer: (ref, added) => former.inherit(ref, added) },
     settings.limits,
     collisions,
   )
@@ -285,7 +292,7 @@ export function createEngine(
     registry,
     durable,
     health,
-    drains,
+    rules: book,
     builder,
     collisions,
     connections,
@@ -295,14 +302,7 @@ export function createEngine(
     deletedNames: () => queries.deletedNames,
     cluster: distro,
   })
-  const ruleDeps = { registry, durable, clock, expiryClock, naming }
-  const addressRules = new AddressRules({ ...ruleDeps, builder, collisions, ruleExpiry })
-  const overrides = new InstanceOverrides({ ...ruleDeps, drains, addressRules })
-  const twinOverrides = new TwinOverrides({ ...ruleDeps, builder })
-  const isReady = (): boolean => distro?.isReady !== false
-  const hostRuleWatch = new HostRuleWatch({ registry, hostRules, clock, isReady })
-  const lateHostRules =
-    cluster && new LateHostRules({ ...ruleDeps, hostRules, drains, builder, cluster: distro })
+  const overrides = new InstanceOverrides({ registry, rules, naming, builder, clock })
   const roles: RoleDriver = new RoleDriver(
     {
       ...ports,
@@ -351,8 +351,8 @@ export function createEngine(
       guard,
       stalls,
       naming,
-      hostRules,
-      hostRuleWatch,
+      rules,
+      ruleEnds,
       connections,
       subscriptions,
       health,
@@ -365,7 +365,7 @@ export function createEngine(
     },
     settings,
   )
-  const metadataEdits = new MetadataEdits(naming)
+  const metadataEdits = new MetadataEdits(naming, overrides)
   const iterator = new BackgroundIterator(clock)
   const serviceNames = watchServiceNames(registry, deliveries, iterator)
   const configNames = watchConfigNames(configs, deliveries, iterator)
@@ -402,11 +402,9 @@ export function createEngine(
       cluster?.handover,
       featureGate,
       drains,
-      overrides,
-      twinOverrides,
-      ruleExpiry,
-      lateHostRules,
-      hostRuleWatch,
+      book,
+      former,
+      ruleEnds,
       probes,
       roles,
       pendingRecords,
@@ -430,12 +428,13 @@ export function createEngine(
     builder,
     collisions,
     primaries,
+    ruleBook: book,
+    ruleEnds,
   })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
   const returnChecks = new ReturnChecks({ registry, trials, health, clock })
-  const hostDrainDeps = { ...ruleDeps, hostRules, addressRules, returnChecks, cluster: distro }
-  const hostDrains = new HostDrains(hostDrainDeps)
-  const changeDeps = { ...queries, ...ruleDeps, audit, guard, trials }
+  const hostDrains = new HostDrains({ ...ruleDeps, rules, returnChecks })
+  const changeDeps = { ...queries, ...ruleDeps, naming, ruleEnds, audit, guard, trials }
   const releases = new Releases({ ...changeDeps, copy: ports.copy }, settings.releasesMax ?? 100)
   return {
     registry,
@@ -451,7 +450,9 @@ export function createEngine(
     bridges,
     bridgeStatuses: new BridgeStatuses({ bridges, queries: cluster?.queries }),
     bridgeSubscribers: new BridgeSubscribers({ bridges, queries: cluster?.queries }),
+    rules,
     overrides,
+    instanceDrains: new InstanceDrains({ rules, naming, clock }),
     hostDrains,
     returnChecks,
     metadataEdits,

@@ -166,6 +166,8 @@ type UseCase =
   | 'guardedChanges'
   | 'overrides'
   | 'drains'
+  | 'rules'
+  | 'instanceDrains'
   | 'hostDrains'
   | 'probes'
   | 'checkTests'

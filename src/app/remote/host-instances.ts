@@ -5,7 +5,7 @@ import type {
   HostRuleJson,
   WholeHostDrainResponse,
 } from '../../api/hosts.ts'
-import { HOST_MARK } from '../../core/registry/drain-marks.ts'
+import { HOST_LABEL } from '../../core/registry/rules/rule.ts'
 
 export interface Host {
   readonly instances: readonly HostInstanceJson[]
@@ -39,9 +39,9 @@ export function isOnline({ reason }: HostInstanceJson): boolean {
 }
 
 export function isHostDrained(instance: HostInstanceJson): boolean {
-  return instance.drain?.owner === HOST_MARK || instance.hasHostDrainKey === true
+  return instance.hasHostDrainKey === true
 }
 
 export function hasOtherDrain(instance: HostInstanceJson): boolean {
-  return instance.drain !== null && instance.drain.owner !== HOST_MARK
+  return instance.drain !== null && instance.drain.owner !== HOST_LABEL
 }

@@ -10,7 +10,7 @@ import {
 } from './permissions.ts'
 import { coversRecord, type RecordRight } from './record-rights.ts'
 import type { Account, Role } from './state.ts'
-import type { ServiceScope } from '../registry/host-rules.ts'
+import type { ServiceScope } from '../registry/rules/scopes.ts'
 
 /**
  * Role name that is displayed for administrators. It is not a stored role, because administrators

@@ -1,5 +1,5 @@
 import { instanceKey, type InstanceKey } from '../registry/ids.ts'
-import { withoutDrains } from '../registry/drain-marks.ts'
+import { withoutDrains } from '../registry/rules/apply-rules.ts'
 import type { Instance, InstancePatch } from '../registry/instance.ts'
 import { withoutOverride } from '../registry/override.ts'
 import { OWNER_KEY } from '../registry/owners.ts'

@@ -22,7 +22,7 @@ import type { RegistryService } from '../registry/state.ts'
 import { omitKeys } from './definition.ts'
 import { isValidAddress, TO_TEXT } from './parse-definition.ts'
 import { checkPolicyKey, policyName } from './policy.ts'
-import { DRAIN_MARKS, withoutDrains } from '../registry/drain-marks.ts'
+import { withoutDrains } from '../registry/rules/apply-rules.ts'
 
 export interface ExportedDefinition {
   /** Applying it to the same service changes nothing. */
@@ -128,7 +128,7 @@ export function instanceOptions(
   instance: Pick<Instance, 'cluster' | 'weight' | 'enabled' | 'metadata'>,
 ): JsonObject {
   const { cluster, weight, enabled, metadata } = instance
-  const marks = [OWNER_KEY, STAGED_KEY, DRAIN_KEY, ...DRAIN_MARKS]
+  const marks = [OWNER_KEY, STAGED_KEY, DRAIN_KEY]
   const standby = isStandby(instance) ? [STANDBY_KEY] : []
   const checkPort = parseCheckPort(metadata.get(CHECK_PORT_KEY))
   const named = [...standby, ...(checkPort === undefined ? [] : [CHECK_PORT_KEY])]

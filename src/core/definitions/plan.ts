@@ -5,13 +5,7 @@ import { findSelectorWarnings, rejectNewNegation } from '../routing/selector-war
 import { validateMetadata, type MetadataLimits } from '../nacos/parse-metadata.ts'
 import { isGivenSecret, isHiddenHeader } from '../registry/checkers/secret-headers.ts'
 import { canonicalKey, DEFAULT_CLUSTER, instanceKey, type InstanceKey } from '../registry/ids.ts'
-import {
-  DRAIN_KEY,
-  NO_METADATA,
-  type Instance,
-  type Metadata,
-  type OwnInstance,
-} from '../registry/instance.ts'
+import { DRAIN_KEY, NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import { lengthOfOwners, OWNER_KEY, type ServiceOwner } from '../registry/owners.ts'
 import { DEFAULT_ROUTING, NAME_PREFIX, routingOf, usesRoles } from '../registry/routing.ts'
 import { DEFAULT_SETTINGS, type RegistryService, type ServiceSettings } from '../registry/state.ts'
@@ -32,7 +26,7 @@ import {
 } from './policy.ts'
 import { declaredSplitOf, SPLIT_POLICY_KEY } from './overruled-split.ts'
 import { checkNotes } from './check-notes.ts'
-import { withoutDrains } from '../registry/drain-marks.ts'
+import { withoutDrains } from '../registry/rules/apply-rules.ts'
 import { formatScopedCommand } from '../../kernel/command-line.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
@@ -476,7 +470,7 @@ function describe(instance: InstanceFields): unknown {
 
 /** Ignores the order of metadata keys, which a TOML table does not have. */
 export function hasFields(
-  instance: OwnInstance,
+  instance: Instance,
   { weight, enabled, metadata }: InstanceFields,
 ): boolean {
   if (instance.weight !== weight || instance.enabled !== enabled) return false

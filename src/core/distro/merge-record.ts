@@ -18,7 +18,7 @@
  *    or the tombstone is about to be dropped (`mergeTombstone`).
  * 3. A confirmation shows no living client after all. Nothing changes.
  * 4. This member knows of a connection that the peer does not. The instance keeps that connection,
- *    and takes only the operator's values from the record (`keepLocalConnection`).
+ *    and takes only an update's values from the record (`keepLocalConnection`).
  * 5. The record claims a connection to this member that is not open. This member corrects the
  *    record for all others (`correctClosedConnection`).
  * 6. The record has expired. It is rejected (`mustReject`).
@@ -41,8 +41,7 @@ import {
 } from '../health/lease-verdict.ts'
 import type { MemberProcess } from '../cluster/ids.ts'
 import type { RegistryChange } from '../registry/changes.ts'
-import { finishedDrain } from '../registry/decisions.ts'
-import { withDrains, withoutDrains } from '../registry/drain-marks.ts'
+import { withoutRules } from '../registry/rules/apply-rules.ts'
 import {
   isRepeatedRegistration,
   isSameMetadata,
@@ -283,20 +282,21 @@ function knowsConnectionBetter(update: Update, before: Instance): boolean {
 }
 
 /**
- * Combines the operator's values from the record with the connection of the local instance. This is
- * needed when an operator edits an instance through a member that does not know the client's
+ * Combines an update's values from the record with the connection of the local instance. This is
+ * needed when somebody updates an instance through a member that does not know the client's
  * current connection. The change counts as this member's own, so it is replicated as a new version.
  */
 function keepLocalConnection({ after, local, context }: Update, before: Instance): MergeResult {
   const { ref } = local
   const { connection, closedConnection, unheardConnection, healthy, down } = before
   const isAlive = healthy || down !== undefined || context.isConnected(ref, before)
-  // The peer's registration may be another client's, so only the operator's values carry over.
-  const own = withoutDrains(after)
-  const values = keepOverride(own, { ...registrationOf(before), override: undefined })
+  // The peer's registration may be another client's, so only the update's values carry over.
+  const values = keepOverride(withoutRules(after), {
+    ...registrationOf(before),
+    override: undefined,
+  })
   const health = { healthy: isAlive && after.down === undefined }
-  const combined = { ...own, ...values, ...health, connection, closedConnection, unheardConnection }
-  const kept = withDrains(combined, () => before.drain ?? finishedDrain(after.since))
+  const kept = { ...after, ...values, ...health, connection, closedConnection, unheardConnection }
   return { change: { kind: 'instance_put', ref, after: kept, reason: 'updated', origin: 'here' } }
 }
 
@@ -358,7 +358,7 @@ function acceptRecord(update: Update): MergeResult {
   const checked = withCheckResult(withSharedMetadata(update.after, before), before)
   const after = withoutRevival(checked, update)
   // Some clients register again instead of sending heartbeats. That needs no commit.
-  if (before !== undefined && !update.isConfirmation && isRepeatedRegistration(before, after)) {
+  if (before !== undefined && !update.isConfirmation && repeatsOwnValues(before, after)) {
     return { record, isHeartbeat: true }
   }
   const reason = reasonOf(update)
@@ -366,6 +366,13 @@ function acceptRecord(update: Update): MergeResult {
     record,
     change: { ref, origin: 'member', kind: 'instance_put', after, reason, ageMs: sent.ageMs },
   }
+}
+
+/** A record has no rules, and each member has its own schedule for a drain. */
+function repeatsOwnValues(before: Instance, sent: Instance): boolean {
+  if ((before.ruled ?? before.drain) === undefined) return isRepeatedRegistration(before, sent)
+  const own = { ...withoutRules(before), ruled: undefined, drain: sent.drain }
+  return isRepeatedRegistration(own, sent)
 }
 
 /**

@@ -6,7 +6,7 @@ import { readFailure } from '../registry/check-failures.ts'
 import { INSTANCE_RECORD_BYTES_MAX } from '../registry/storage-format.ts'
 import { asRecordId, type RecordId } from './ids.ts'
 import { ByteReader, ByteWriter } from './byte-codec.ts'
-import { encodeVersions, readVersions, type DecisionVersions } from './decision-versions.ts'
+import { encodeVersions, readVersions, type DecisionVersions } from './former-versions.ts'
 import { parseStage, type ConnectionOwner, type RecordVersion } from './record.ts'
 import { BUCKETS } from './replicas.ts'
 

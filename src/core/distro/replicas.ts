@@ -1,7 +1,7 @@
 import type { MemberName, MemberProcess } from '../cluster/ids.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { ServiceRef } from '../registry/state.ts'
-import type { DecisionVersions } from './decision-versions.ts'
+import type { DecisionVersions } from './former-versions.ts'
 import type { RecordId } from './ids.ts'
 import { GONE, OPEN, type ConnectionOwner, type RecordVersion } from './record.ts'
 

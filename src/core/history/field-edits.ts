@@ -4,8 +4,7 @@ import { ownCheckerOf } from '../registry/clusters.ts'
 import { NO_METADATA, type Instance, type Metadata } from '../registry/instance.ts'
 import type { ServiceSettings } from '../registry/state.ts'
 import type { FieldEdit } from './change-types.ts'
-import { withoutDrains, withoutMarks } from '../registry/drain-marks.ts'
-import { describeDrains } from '../registry/drain-reasons.ts'
+import { describeDrains, withoutDrains } from '../registry/rules/apply-rules.ts'
 
 /** Edits beyond this number are replaced by one with the field `more` and their count in `to`. */
 const EDITS_MAX = 6
@@ -25,7 +24,7 @@ export function editsOf(change: AppliedChange): readonly FieldEdit[] | undefined
     before.weight === after.weight &&
     before.metadata === after.metadata &&
     before.drain === after.drain &&
-    before.drains === after.drains &&
+    before.ruled === after.ruled &&
     before.enabled === after.enabled
   return isSame ? undefined : limitEdits(instanceEdits(before, after))
 }
@@ -41,7 +40,7 @@ function instanceEdits(before: Instance, after: Instance): readonly FieldEdit[] 
     ...(before.enabled || after.enabled
       ? []
       : valueEdit('enabled', withoutDrains(before).enabled, withoutDrains(after).enabled)),
-    ...metadataEdits('metadata', withoutMarks(before.metadata), withoutMarks(after.metadata)),
+    ...metadataEdits('metadata', before.metadata, after.metadata),
   ]
 }
 
@@ -59,7 +58,6 @@ function serviceEdits(before: ServiceSettings, after: ServiceSettings): readonly
     }),
     ...valueEdit('owners', ownerNames(before), ownerNames(after)),
     ...secretEdit('selector', before.selector, after.selector),
-    ...secretEdit('overrides', before.overrides, after.overrides),
   ]
 }
 

@@ -1,4 +1,3 @@
-import { withoutMarks } from '../registry/drain-marks.ts'
 import { isUnheard } from '../registry/instance.ts'
 import {
   inClusters,
@@ -145,5 +144,5 @@ function selectRouted(
 
 /** Omits a drain's marks, which a provider that subscribes to itself would copy and register. */
 function asDisabled(instance: ListedInstance): ListedInstance {
-  return { ...instance, enabled: false, healthy: false, metadata: withoutMarks(instance.metadata) }
+  return { ...instance, enabled: false, healthy: false }
 }

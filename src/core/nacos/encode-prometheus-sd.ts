@@ -1,7 +1,6 @@
 import type { Instance, Metadata } from '../registry/instance.ts'
 import { jsonString } from './json.ts'
 import { formatAddress } from '../../kernel/address.ts'
-import { DRAIN_MARKS } from '../registry/drain-marks.ts'
 
 /**
  * Matches characters that are invalid in a Prometheus label name. One invalid name makes Prometheus
@@ -32,8 +31,6 @@ export function addMetadataLabels(
   metadata: Metadata,
 ): ReadonlyMap<string, string> {
   for (const [key, value] of metadata) {
-    // A label that comes and goes with a drain would start new time series.
-    if (DRAIN_MARKS.includes(key)) continue
     const name = labelOf(prefix + key)
     if (!labels.has(name)) labels.set(name, value)
   }

@@ -16,10 +16,15 @@ export type PutReason =
   | 'disconnected'
   /** This server closed the client connection because it was idle. */
   | 'unheard'
+  // The next six leave the instance's own values as they are.
   | 'draining'
+  /** A drain has taken the instance out of DNS answers. */
   | 'drained'
   | 'undrained'
-  /** An operator's override expired. */
+  | 'overridden'
+  /** The instance has other rules with the same effect, such as a second owner's drain. */
+  | 'rules_renewed'
+  /** A rule's time is up. */
   | 'override_ended'
   /** The instance was restored after a restart of this server. */
   | 'restored'
@@ -51,11 +56,8 @@ export interface InstancePut {
   readonly after: Instance
   readonly reason: PutReason
   readonly origin?: Origin
-  /**
-   * Present if the change begins or ends drains or overrides. Lists the decisions (`decisions.ts`)
-   * that also replace those that this member has not received yet.
-   */
-  readonly decided?: readonly string[] | undefined
+  /** Set if the change is a decision in the forms of 0.12.0, which the other members must get. */
+  readonly isDecision?: true | undefined
   /** Time in ms since the instance's last heartbeat. Defaults to 0. */
   readonly ageMs?: number
 }
@@ -107,4 +109,15 @@ export const REQUESTED_REASONS: ReadonlySet<PutReason> = new Set([
   'beat',
   'draining',
   'undrained',
+  'overridden',
+])
+
+/** The reasons of the changes that follow from rules. Each member makes those by itself. */
+export const RULE_REASONS: ReadonlySet<PutReason> = new Set([
+  'draining',
+  'drained',
+  'undrained',
+  'overridden',
+  'rules_renewed',
+  'override_ended',
 ])

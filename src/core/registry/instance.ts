@@ -9,6 +9,7 @@ import type {
   Port,
   Weight,
 } from './ids.ts'
+import type { Rule } from './rules/rule.ts'
 
 /** Metadata keys and values, in the order in which the client sent them. */
 export type Metadata = ReadonlyMap<string, string>
@@ -46,8 +47,6 @@ export interface Drain {
   readonly by: 'operator' | 'metadata'
   /** The label of the automation that started an `operator` drain. Absent for a manual drain. */
   readonly owner?: string | undefined
-  /** Set if an `operator` drain was begun in only one of several clusters that have the address. */
-  readonly isClusterOnly?: true | undefined
   /**
    * While `leaving`, DNS still returns the instance with a short TTL. Once `drained`, it does not.
    */
@@ -58,30 +57,12 @@ export interface Drain {
   readonly clearAt: Millis
 }
 
-/** What a request to drain adds to the schedule. */
-export type DrainOptions = Pick<Drain, 'owner' | 'isClusterOnly'>
-
-/** The drains that operators have begun on an instance. Each begins and ends independently. */
-export interface DrainReasons {
-  /** The drain of the host. It has an end only if the instance got it from a host's rule. */
-  readonly host?: { readonly until?: Millis | undefined } | undefined
-  /** The instance's own drain from DNS. */
-  readonly dns?: DrainOptions | undefined
-  /** The instance's own drain from DNS and Nacos clients. */
-  readonly nacos?: Pick<Drain, 'owner'> | undefined
-  /** Who began the latest drain, and when. */
-  readonly by: string
-  readonly at: Millis
-}
-
-/** An instance's drains, with what is needed to undo their effect on its other fields. */
-export interface AppliedDrains extends DrainReasons {
-  /** Set if the drains have disabled and marked the instance. */
-  readonly hasDisabled?: true | undefined
-  /** The expiries of an override `enabled = true` that the drains hide. Absent without one. */
-  readonly hiddenEnds?: OverrideExpiries | undefined
-  /** The derived fields. If they differ, 0.6.0 has changed them, and this record is outdated. */
-  readonly stamp: string
+/** The rules that cover an instance, with what is needed to undo their effect on its fields. */
+export interface AppliedRules {
+  readonly rules: readonly Rule[]
+  readonly own: Pick<Instance, 'weight' | 'enabled' | 'metadata' | 'override'>
+  /** The value of `enabled` with the overrides, but without the drains. */
+  readonly isEnabled: boolean
 }
 
 /**
@@ -100,7 +81,11 @@ export interface OverridableFields {
  */
 export type OverrideExpiries = readonly (readonly [word: string, at: Millis])[]
 
-/** An operator's override of the values that an instance's client reports. */
+/**
+ * The difference between an instance's values and those that its client has registered. An instance
+ * has its own after an update through Nacos' API, which lasts as long as the registration. The one
+ * that readers see also includes the rules that override a field.
+ */
 export interface Override {
   /** Whether the override ends with the instance, or applies to any instance at its address. */
   readonly scope: 'instance' | 'address'
@@ -114,31 +99,9 @@ export interface Override {
    * itself.
    */
   readonly said: OverridableFields
-  /**
-   * The values that a persistent instance gets back when an application registers its address
-   * again. Present if an update of that application's own entry has taken both out of traffic.
-   */
-  readonly twinUndo?: Omit<OverridableFields, 'metadata'> | undefined
 }
 
-/** The author, scope and duration of a new override. */
-export interface OverrideTerms extends Pick<Override, 'by' | 'at'> {
-  /** The override's scope. If absent, the existing scope is kept. */
-  readonly scope?: Override['scope']
-  /**
-   * Wall-clock time at which the override expires for the changed fields and for those listed in
-   * `fields`. If absent, changed fields never expire, and unchanged fields keep their current
-   * expiry.
-   */
-  readonly until?: Millis | undefined
-  /**
-   * Further fields, such as `weight` or `metadata.zone`, that expire at `until` even if their value
-   * does not change.
-   */
-  readonly fields?: readonly string[]
-}
-
-/** An instance as readers see it, with its drains applied. */
+/** An instance as readers see it, with its rules applied (`rules/apply-rules.ts`). */
 export interface Instance {
   readonly key: InstanceKey
   readonly kind: InstanceKind
@@ -146,7 +109,7 @@ export interface Instance {
   readonly port: Port
   readonly cluster: ClusterName
   readonly weight: Weight
-  /** False if the instance is disabled, or drained from Nacos clients (see `withoutDrains`). */
+  /** False if the instance is disabled, or drained from Nacos clients. */
   readonly enabled: boolean
   readonly healthy: boolean
   /**
@@ -166,14 +129,21 @@ export interface Instance {
   readonly healthSaid?: number | undefined
   readonly metadata: Metadata
   readonly times: LeaseTimes
-  /** The operator's override. Absent if all values come from the client. */
+  /** Absent if the instance has the values that its client has registered. */
   readonly override?: Override | undefined
   /** Wall-clock time of the last change in health or traffic status. */
   readonly since: Millis
   /** The schedule that all drains of the instance share. */
   readonly drain: Drain | undefined
-  /** Read it with `drainsOf`. */
-  readonly drains?: AppliedDrains | undefined
+  /**
+   * Wall-clock time at which the address was registered after having had no instance. Repeated
+   * registrations keep it. Absent if a release before 0.13.0 has made the instance.
+   */
+  readonly registeredAt?: number | undefined
+  /** Present if a rule covers the instance. It is never stored or sent. */
+  readonly ruled?: AppliedRules | undefined
+  /** The decisions that the instance's record has in the forms of 0.12.0 (`rules/former`). */
+  readonly former?: readonly Rule[] | undefined
   /**
    * The gRPC connection that keeps the instance registered. Without one, an ephemeral instance
    * needs heartbeats.
@@ -220,11 +190,11 @@ export interface Instance {
 }
 
 /**
- * An instance with its own `enabled`, metadata and override, to which its drains are not applied.
- * Writes change this form. `drains` keeps either type from being assigned to the other.
+ * An instance with its own values, to which no rule is applied. Writes change this form. `ruled`
+ * keeps either type from being assigned to the other.
  */
-export interface OwnInstance extends Omit<Instance, 'drains'> {
-  readonly drains: DrainReasons | null
+export interface OwnInstance extends Omit<Instance, 'ruled'> {
+  readonly ruled: null
 }
 
 /** An instance in either form, for code that is right for both. */
@@ -235,15 +205,8 @@ export type Registration = Pick<Instance, 'weight' | 'enabled' | 'healthy' | 'me
 
 /** A partial update of an instance. Absent fields are unchanged. */
 export interface InstancePatch extends Partial<Registration> {
-  /**
-   * Scope and expiry of the operator override that this update creates. If absent, the override
-   * lasts as long as the instance.
-   */
-  readonly terms?: Pick<OverrideTerms, 'scope' | 'until' | 'fields'>
   /** True if the values come from a remote registry, so that they create no override. */
   readonly isCopied?: true
-  /** True if a persistent instance gets the update only because its ephemeral twin does. */
-  readonly isForTwin?: true | undefined
 }
 
 /** How an instance stays registered: by heartbeats, by its connection, or permanently. */
@@ -320,7 +283,8 @@ export function isSameExceptHolders(a: Instance, b: Instance): boolean {
     a.home === b.home &&
     a.importDigest === b.importDigest &&
     isSameJson(a.override, b.override) &&
-    isSameJson(a.drains, b.drains) &&
+    isSameJson(a.former, b.former) &&
+    hasSameOwnValues(a.ruled, b.ruled) &&
     isSameTimes(a.times, b.times) &&
     isSameMetadata(a.metadata, b.metadata)
   )
@@ -350,6 +314,17 @@ export function hasSameRouting(a: Instance, b: Instance): boolean {
 /** Returns true for an unchanged re-registration, which some clients send instead of heartbeats. */
 export function isRepeatedRegistration(before: Instance, after: Instance): boolean {
   return leaseKindOf(after) === 'beating' && isSameInstance(before, after)
+}
+
+/** Rules can hide a change of an instance's own values. */
+function hasSameOwnValues(a: AppliedRules | undefined, b: AppliedRules | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  return (
+    a.own.weight === b.own.weight &&
+    a.own.enabled === b.own.enabled &&
+    isSameJson(a.own.override, b.own.override) &&
+    isSameMetadata(a.own.metadata, b.own.metadata)
+  )
 }
 
 function isSameJson(a: object | undefined, b: object | undefined): boolean {

@@ -1,6 +1,6 @@
-import { CairnError } from '../../kernel/errors.ts'
-import { millis, type Millis } from '../../kernel/brand.ts'
-import { canonicalKey, parseWeight, type InstanceKey } from './ids.ts'
+/** The fields that an override can set, and the override that an update through Nacos' API makes. */
+import { millis } from '../../kernel/brand.ts'
+import { parseWeight } from './ids.ts'
 import {
   isSameMetadata,
   type OverrideExpiries,
@@ -9,32 +9,16 @@ import {
   type OwnInstance,
   type Metadata,
   type Override,
-  type OverrideTerms,
   type OverridableFields,
 } from './instance.ts'
-import { isObject } from '../../kernel/json.ts'
+import { isObject, requireNumber } from '../../kernel/json.ts'
+import type { RuleValue } from './rules/rule.ts'
 
 /** The instance fields that a client reports and an operator can override. */
 export type ClientFields = Pick<Instance, 'weight' | 'enabled' | 'metadata'>
 
-/** An operator's override that applies to any instance that registers at an address. */
-export interface AddressOverride extends Pick<Override, 'by' | 'at' | 'ends'> {
-  readonly key: InstanceKey
-  /**
-   * Wall-clock time at which the last overridden field expires. Address overrides always expire,
-   * because addresses get reused.
-   */
-  readonly until: Millis
-  readonly set: OverridableFields
-}
+type Entry = readonly [field: string, value: RuleValue | undefined]
 
-type Entry = readonly [field: string, value: string | number | boolean | null | undefined]
-
-/**
- * Default duration of a rule that applies to any instance at an address. It is finite because
- * addresses are eventually reused by other applications.
- */
-export const ADDRESS_RULE_MS: number = 7 * 86_400_000
 /** Prefix of override fields that refer to a metadata key, as in `metadata.zone`. */
 const METADATA_PREFIX = 'metadata.'
 /**
@@ -42,30 +26,19 @@ const METADATA_PREFIX = 'metadata.'
  * instance.
  */
 const LENGTH_MAX = 8_192
-/** Maximum total characters of a service's address overrides, which share one record. */
-const RULES_LENGTH_MAX = 100_000
+
 /**
- * Matches Nacos' `preserved.*` metadata keys. Changes to them are not kept as overrides, because
- * heartbeat timeouts must match those that the client uses.
+ * Returns true for the field of one of Nacos' `preserved.*` metadata keys. Changes to them are not
+ * kept as overrides, because heartbeat timeouts must match those that the client uses.
  */
-const PRESERVED_KEY = /^preserved\./
+export function isPreserved(field: string): boolean {
+  return field.startsWith(`${METADATA_PREFIX}preserved.`)
+}
 
 /** Returns the instance as its client reported it, without overrides. */
 export function withoutOverride<Form extends AnyInstance>(instance: Form): Form {
   if (instance.override === undefined) return instance
   return { ...withFields(instance, instance.override.said), override: undefined }
-}
-
-/** Returns the instance with its expired override fields reverted. */
-export function withoutExpiredOverrides(instance: OwnInstance, wall: Millis): OwnInstance {
-  const { override } = instance
-  if (override === undefined) return instance
-  const expired = new Set(override.ends.filter(([, at]) => at <= wall).map(([field]) => field))
-  const after = withFields(
-    instance,
-    pick(override.said, (field) => expired.has(field)),
-  )
-  return { ...after, override: pickOverride(override, (field) => !expired.has(field)) }
 }
 
 /** Returns the selected fields of an override, or undefined if there are none. */
@@ -78,61 +51,53 @@ export function pickOverride(
   return isEmpty(said) ? undefined : { ...override, ends, said }
 }
 
-/** Returns the earliest expiry time of an override's fields, if any. */
-export function nextOverrideExpiry(override: Override | undefined): Millis | undefined {
-  if (override === undefined || override.ends.length === 0) return undefined
-  return millis(Math.min(...override.ends.map(([, at]) => at)))
-}
-
 /**
- * Returns the override that results when an operator changes an instance to `after`. Returns
+ * Returns the override that results when an update changes an instance to `after`. Returns
  * undefined if all values equal the client's.
  */
 export function overrideOf(
   before: OwnInstance,
   after: ClientFields,
-  terms: OverrideTerms,
+  { by, at }: Pick<Override, 'by' | 'at'>,
 ): Override | undefined {
   const isSame =
     after.weight === before.weight &&
     after.enabled === before.enabled &&
     isSameMetadata(after.metadata, before.metadata)
-  const { override } = before
   // Only another field, such as health, has changed.
-  const isScope = terms.scope === undefined || terms.scope === override?.scope
-  if (isSame && isScope && terms.until === undefined) return override
+  if (isSame) return before.override
   const client = withoutOverride(before)
-  const reported: OverridableFields = {
+  const said: OverridableFields = {
     weight: after.weight === client.weight ? undefined : client.weight,
     enabled: after.enabled === client.enabled ? undefined : client.enabled,
     metadata: differingPairs(client.metadata, after.metadata),
   }
-  if (isEmpty(reported)) return undefined
-  const { scope = override?.scope ?? 'instance', by, at } = terms
-  return {
-    scope,
-    by,
-    at,
-    ends: expiriesOf(before, projectFields(after, reported), terms),
-    said: reported,
-  }
+  return isEmpty(said) ? undefined : { scope: 'instance', by, at, ends: [], said }
 }
 
-/**
- * Returns the expiry time of each overridden field. Fields that the operator just changed expire at
- * `until`, or never if it is undefined. Other fields keep their current expiry.
- */
-function expiriesOf(
-  before: OwnInstance,
-  set: OverridableFields,
-  { until, fields }: OverrideTerms,
-): OverrideExpiries {
-  const was = new Map(overrideEntries(projectFields(before, set)))
-  const ends = new Map(before.override?.ends)
-  return overrideEntries(set).flatMap(([field, value]) => {
-    const isAffected = value !== was.get(field) || (until !== undefined && fields?.includes(field))
-    const at = isAffected ? until : ends.get(field)
-    return at === undefined ? [] : [[field, at]]
+/** Returns the value of a field, such as `metadata.zone`. An absent key has the value null. */
+export function valueOf(all: ClientFields, field: string): RuleValue {
+  if (field === 'weight' || field === 'enabled') return all[field]
+  return all.metadata.get(field.slice(METADATA_PREFIX.length)) ?? null
+}
+
+/** Returns the names of the fields that differ, whatever the order of the metadata. */
+export function changedFields(before: ClientFields, after: ClientFields): readonly string[] {
+  const keys = new Set([...before.metadata.keys(), ...after.metadata.keys()])
+  const fields = ['weight', 'enabled', ...Array.from(keys, (key) => METADATA_PREFIX + key)]
+  return fields.filter((field) => valueOf(before, field) !== valueOf(after, field))
+}
+
+/** Undoes `overrideEntries`. Of two entries for one field, the later counts. */
+export function fieldsOf(entries: readonly Entry[]): OverridableFields {
+  const values = new Map(entries)
+  const metadata = [...values]
+    .filter(([field]) => field.startsWith(METADATA_PREFIX))
+    .map(([field, value]) => [field.slice(METADATA_PREFIX.length), value])
+  return readOverridableFields({
+    weight: values.get('weight'),
+    enabled: values.get('enabled'),
+    metadata,
   })
 }
 
@@ -164,7 +129,7 @@ function pick(
 
 /**
  * Returns the part of an override whose values `set` are still current, after a write that has
- * replaced an instance's values. Only for overrides that do not expire.
+ * replaced an instance's values.
  */
 export function remainingOverride(
   override: Override | undefined,
@@ -195,117 +160,6 @@ export function keepOverride<Fields extends ClientFields>(
     : applyOverride(reported, override, overriddenValues(before))
 }
 
-/** Returns `own` with the selected fields overridden, or not overridden, as they are in `donor`. */
-export function combineOverrides(
-  own: OwnInstance,
-  donor: OwnInstance,
-  isAdopted: (field: string) => boolean,
-): OwnInstance {
-  const kept = own.override && pickOverride(own.override, (field) => !isAdopted(field))
-  const adopted = donor.override && pickOverride(donor.override, isAdopted)
-  const terms = adopted ?? kept
-  if (terms === undefined) return withoutOverride(own)
-  const ours = projectFields(own, kept?.said ?? {})
-  const theirs = projectFields(donor, adopted?.said ?? {})
-  const ends = [...(kept?.ends ?? []), ...(adopted?.ends ?? [])]
-  const set = {
-    weight: ours.weight ?? theirs.weight,
-    enabled: ours.enabled ?? theirs.enabled,
-    metadata: ours.metadata?.concat(theirs.metadata ?? []) ?? theirs.metadata,
-  }
-  return applyOverride(withoutOverride(own), { ...terms, ends }, set)
-}
-
-/**
- * Converts an instance's override into one that applies to any instance at the same address.
- * Includes only fields with an expiry time, and returns undefined if there are none.
- */
-export function toAddressOverride(instance: OwnInstance): AddressOverride | undefined {
-  if (instance.override === undefined) return undefined
-  const { by, at, ends } = instance.override
-  if (ends.length === 0) return undefined
-  const fields = new Set(ends.map(([field]) => field))
-  const until = millis(Math.max(...ends.map(([, end]) => end)))
-  return {
-    key: instance.key,
-    by,
-    at,
-    until,
-    ends,
-    set: pick(overriddenValues(instance), (field) => fields.has(field)),
-  }
-}
-
-/**
- * Drops the fields of an address override that no longer match the instance. Returns undefined if
- * none remain.
- */
-export function pruneAddressOverride(
-  rule: AddressOverride,
-  current: ClientFields,
-): AddressOverride | undefined {
-  const kept = matchingFields(rule.set, current)
-  return pickAddressOverride(rule, (field) => kept.has(field))
-}
-
-/** Returns the selected fields of an address override, or undefined if there are none. */
-export function pickAddressOverride(
-  rule: AddressOverride,
-  isSelected: (field: string) => boolean,
-): AddressOverride | undefined {
-  const ends = rule.ends.filter(([field]) => isSelected(field))
-  if (ends.length === rule.ends.length) return rule
-  if (ends.length === 0) return undefined
-  const until = millis(Math.max(...ends.map(([, end]) => end)))
-  return { ...rule, ends, until, set: pick(rule.set, isSelected) }
-}
-
-/** Returns the override for an instance's address, preferring the instance's own spelling. */
-export function findAddressOverride(
-  rules: readonly AddressOverride[] | undefined,
-  key: InstanceKey,
-): AddressOverride | undefined {
-  if (rules === undefined) return undefined
-  const canonical = canonicalKey(key)
-  return (
-    rules.find((rule) => rule.key === key) ??
-    rules.find((rule) => canonicalKey(rule.key) === canonical)
-  )
-}
-
-/**
- * Returns `rules` with the override for `key` replaced by `rule`, or removed if `rule` is
- * undefined. Drops expired overrides. Throws `too_large` if the result exceeds `RULES_LENGTH_MAX`.
- */
-export function withAddressOverride(
-  rules: readonly AddressOverride[] | undefined,
-  key: InstanceKey,
-  rule: AddressOverride | undefined,
-  wall: Millis,
-): readonly AddressOverride[] | undefined {
-  const replaced = findAddressOverride(rules, key)
-  const others = rules?.filter((other) => other !== replaced && other.until > wall) ?? []
-  const all = rule === undefined ? others : [...others, rule]
-  if (addressOverridesLength(all) > RULES_LENGTH_MAX) throw tooManyRules()
-  return all.length === 0 ? undefined : all
-}
-
-/** Applies the address override, if any, to a newly registered instance. */
-export function applyAddressOverride<Fields extends ClientFields>(
-  rules: readonly AddressOverride[],
-  key: InstanceKey,
-  reported: Fields,
-  wall: Millis,
-): Fields {
-  const rule = findAddressOverride(rules, key)
-  if (rule === undefined || rule.until <= wall) return reported
-  const { by, at } = rule
-  const ends = rule.ends.filter(([, end]) => end > wall)
-  const fields = new Set(ends.map(([field]) => field))
-  const set = pick(rule.set, (field) => fields.has(field))
-  return applyOverride(reported, { scope: 'address', by, at, ends }, set)
-}
-
 /** Returns the values that an operator has set on an instance. */
 export function overriddenValues(instance: AnyInstance): OverridableFields {
   return projectFields(instance, instance.override?.said ?? {})
@@ -322,7 +176,7 @@ function applyOverride<Fields extends ClientFields>(
   }
 }
 
-function withFields<All extends ClientFields>(all: All, subset: OverridableFields): All {
+export function withFields<All extends ClientFields>(all: All, subset: OverridableFields): All {
   const { weight = all.weight, enabled = all.enabled } = subset
   if (subset.metadata === undefined) return { ...all, weight, enabled }
   const metadata = new Map(all.metadata)
@@ -337,7 +191,7 @@ function withFields<All extends ClientFields>(all: All, subset: OverridableField
  * Copies from `all` only the fields and metadata keys that `subset` contains. The values in
  * `subset` are ignored.
  */
-function projectFields(all: ClientFields, subset: OverridableFields): OverridableFields {
+export function projectFields(all: ClientFields, subset: OverridableFields): OverridableFields {
   return {
     weight: subset.weight === undefined ? undefined : all.weight,
     enabled: subset.enabled === undefined ? undefined : all.enabled,
@@ -356,22 +210,12 @@ function differingPairs(client: Metadata, current: Metadata): OverridableFields[
   let length = 0
   for (const key of new Set([...client.keys(), ...current.keys()])) {
     const [reported = null, set = null] = [client.get(key), current.get(key)]
-    if (reported === set || PRESERVED_KEY.test(key)) continue
+    if (reported === set || isPreserved(METADATA_PREFIX + key)) continue
     length += key.length + (reported?.length ?? 0) + (set?.length ?? 0)
     if (length > LENGTH_MAX) break
     pairs.push([key, reported])
   }
   return pairs.length === 0 ? undefined : pairs
-}
-
-/** Returns the size of address overrides in characters, for the metadata quota. */
-export function addressOverridesLength(rules: readonly AddressOverride[]): number {
-  let length = 0
-  for (const { key, by, set } of rules) {
-    length += key.length + by.length
-    for (const [name, value] of set.metadata ?? []) length += name.length + (value?.length ?? 0)
-  }
-  return length
 }
 
 /** Decodes stored override fields. Throws if they are corrupt. */
@@ -394,9 +238,10 @@ export function readOverridableFields(value: unknown): OverridableFields {
   }
 }
 
-function tooManyRules(): CairnError {
-  const message =
-    `the service's per-address overrides would exceed ${RULES_LENGTH_MAX} characters in total: ` +
-    'remove some with cairn instance set --reset'
-  return new CairnError('too_large', message)
+export function readExpiries(value: unknown): OverrideExpiries {
+  const pairs: unknown[] = Array.isArray(value) ? value : []
+  return pairs.map((pair) => {
+    const [field, at]: unknown[] = Array.isArray(pair) ? pair : []
+    return [String(field), millis(requireNumber(at))]
+  })
 }

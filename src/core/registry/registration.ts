@@ -1,9 +1,10 @@
 // Several clients can register one address. Each has a registration, and the registry holds one
 // instance with the values of the listed registration. The other registrations wait.
 
-import { hasSameHolders, isSameRegistration, type Instance, type Registration } from './instance.ts'
+import { type Instance, type Registration } from './instance.ts'
 import { metadataCharCount } from './instances.ts'
 import { withoutOverride } from './override.ts'
+import { withoutRules } from './rules/apply-rules.ts'
 
 /**
  * Maximum metadata characters of a waiting HTTP registration, so that the instance's record stays
@@ -18,23 +19,15 @@ export function isUsable({ enabled, healthy, weight }: Registration): boolean {
 
 /** Returns true if an instance's listed registration asks for traffic. */
 export function hasUsableRegistration(instance: Instance): boolean {
-  const { enabled = instance.enabled, weight = instance.weight } = instance.override?.said ?? {}
+  const own = instance.ruled?.own ?? instance
+  const { enabled = own.enabled, weight = own.weight } = own.override?.said ?? {}
   return enabled && weight > 0 && isHealthyAsRegistered(instance)
 }
 
-/** Returns the values of an instance's listed registration, before checks and overrides. */
+/** Returns the values of an instance's listed registration, before checks, updates and rules. */
 export function registrationOf(instance: Instance): Registration {
-  return toRegistration({ ...withoutOverride(instance), healthy: isHealthyAsRegistered(instance) })
-}
-
-/** Returns true if two states of an instance differ at most in their drains and overrides. */
-export function hasSameClientState(a: Instance, b: Instance): boolean {
-  const hasSameHealth = a.healthy === b.healthy && a.down === b.down
-  return (
-    hasSameHealth &&
-    hasSameHolders(a, b) &&
-    isSameRegistration(registrationOf(a), registrationOf(b))
-  )
+  const client = withoutOverride(withoutRules(instance))
+  return toRegistration({ ...client, healthy: isHealthyAsRegistered(instance) })
 }
 
 /** Copies only the fields of a registration, so that keeping it retains nothing else. */

@@ -9,8 +9,8 @@ import {
   type ServiceName,
 } from './ids.ts'
 import { NO_METADATA, type Metadata } from './instance.ts'
-import { addressOverridesLength, type AddressOverride } from './override.ts'
 import { lengthOfOwners, type ServiceOwner } from './owners.ts'
+import type { AddressOverride } from './rules/former/address-overrides.ts'
 import { SortedNames } from './sorted-names.ts'
 
 export interface ServiceRef {
@@ -29,7 +29,7 @@ export interface ServiceSettings extends CheckSettings {
    * need a CMDB.
    */
   readonly selector: string
-  /** Operator overrides that apply to any instance at an address. Absent if there are none. */
+  /** The overrides that 0.12.0 or an earlier release has stored, until they have become rules. */
   readonly overrides?: readonly AddressOverride[] | undefined
   /** Set if the service is stored only for its `overrides`, so that the record ends with them. */
   readonly isImplicit?: true | undefined
@@ -89,16 +89,12 @@ export interface RegistryService {
   readonly isPromotedDrained?: boolean | undefined
 }
 
-/**
- * Returns the total characters of a service's metadata, including its clusters, instances and
- * overrides.
- */
+/** Returns the total characters of a service's metadata, including its clusters and instances. */
 export function metadataLengthOf(service: RegistryService | undefined): number {
   if (service === undefined) return 0
   if (service.settings === DEFAULT_SETTINGS) return service.instances.metadataLength
-  const { metadata, overrides, owners } = service.settings
-  const ofRules = overrides === undefined ? 0 : addressOverridesLength(overrides)
-  const own = metadataCharCount(metadata) + lengthOfCheckSettings(service.settings) + ofRules
+  const { metadata, owners } = service.settings
+  const own = metadataCharCount(metadata) + lengthOfCheckSettings(service.settings)
   return service.instances.metadataLength + own + lengthOfOwners(owners)
 }
 

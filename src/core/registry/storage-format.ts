@@ -17,35 +17,26 @@ import {
   type ClusterName,
   type InstanceKey,
 } from './ids.ts'
-import {
-  isObject,
-  requireNumber,
-  objectsIn,
-  parseRecordJson,
-  readPairs,
-  type JsonObject,
-  asString,
-} from '../../kernel/json.ts'
+import { isObject, requireNumber, parseRecordJson, readPairs } from '../../kernel/json.ts'
 import { readFailure } from './check-failures.ts'
 import { parseLeaseTimes } from './lease-times.ts'
 import {
   NO_METADATA,
   type Drain,
-  type OverrideExpiries,
   type Instance,
   type Metadata,
   type Override,
   type Registration,
-  type AppliedDrains,
-  type DrainOptions,
 } from './instance.ts'
 import {
   overriddenValues,
   readOverridableFields,
   remainingOverride,
-  type AddressOverride,
+  readExpiries,
 } from './override.ts'
 import { readOwners } from './owners.ts'
+import { readAddressOverrides } from './rules/former/address-overrides.ts'
+import { readFormerForms, withFormerForms } from './rules/former/instance-record.ts'
 import type { ServiceRef, ServiceSettings } from './state.ts'
 
 // Storage format of services and instances. Keys are human-readable paths that etcd can list by
@@ -73,7 +64,7 @@ export const INSTANCE_RECORD_BYTES_MAX: number =
   2 * METADATA_BYTES_MAX + PAIR_BYTES * METADATA_KEYS_MAX + REST_BYTES
 
 export function serviceRecordKey(ref: ServiceRef): string {
-  return SERVICE_PREFIX + pathOf(ref)
+  return SERVICE_PREFIX + servicePathOf(ref)
 }
 
 export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
@@ -82,7 +73,7 @@ export function instanceRecordKey(ref: ServiceRef, key: InstanceKey): string {
 
 /** Returns the key prefix shared by all instance records of a service. */
 export function instanceRecordPrefix(ref: ServiceRef): string {
-  return `${INSTANCE_PREFIX}${pathOf(ref)}/`
+  return `${INSTANCE_PREFIX}${servicePathOf(ref)}/`
 }
 
 export function encodeServiceSettings(settings: ServiceSettings): string {
@@ -103,7 +94,9 @@ export function encodeServiceSettings(settings: ServiceSettings): string {
   })
 }
 
-export function encodeInstanceRecord(instance: Instance): string {
+/** Encodes an instance with its own values, and not with those that its rules give it. */
+export function encodeInstanceRecord(registered: Instance): string {
+  const instance = withFormerForms(registered)
   const { kind, override, metadata, httpRegistration: http } = instance
   const httpRegistration = http && { ...http, times: undefined, metadata: [...http.metadata] }
   const record = { ...instance, ...OMITTED_FIELDS, metadata: [...metadata], httpRegistration }
@@ -116,7 +109,7 @@ export function encodeInstanceRecord(instance: Instance): string {
 
 /**
  * Instance fields omitted from the stored value, because they are in the key or derived from
- * metadata.
+ * other data.
  */
 const OMITTED_FIELDS = {
   key: undefined,
@@ -125,10 +118,12 @@ const OMITTED_FIELDS = {
   port: undefined,
   cluster: undefined,
   times: undefined,
+  ruled: undefined,
+  former: undefined,
 }
 
 export function readServiceKey(key: string): ServiceRef {
-  return readRef(key.slice(SERVICE_PREFIX.length))
+  return readServicePath(key.slice(SERVICE_PREFIX.length))
 }
 
 export function readServiceSettings(value: string): ServiceSettings {
@@ -141,27 +136,9 @@ export function readServiceSettings(value: string): ServiceSettings {
     selector: String(selector),
     clusters: readClusters(clusters),
     check: isObject(check) ? loadChecker(check) : undefined,
-    overrides: readRules(json['overrides']),
+    overrides: readAddressOverrides(json['overrides']),
     owners: readOwners(json['owners']),
     yields: json['yields'] === true || undefined,
-  }
-}
-
-function readRules(value: unknown): ServiceSettings['overrides'] {
-  const rules = objectsIn(value).map(readRule)
-  return rules.length === 0 ? undefined : rules
-}
-
-function readRule(rule: JsonObject): AddressOverride {
-  const { key, by, at, until, ends, set } = rule
-  return {
-    ...rule,
-    key: parseInstanceKey(String(key)),
-    by: String(by),
-    at: millis(requireNumber(at)),
-    until: millis(requireNumber(until)),
-    ends: readExpiries(ends),
-    set: readOverridableFields(set),
   }
 }
 
@@ -197,12 +174,13 @@ export function readInstanceKey(record: string, before?: ParsedInstanceKey): Par
   const key = parseInstanceKey(detach(unescapeName(record.slice(end))))
   if (before?.prefix.length === end && record.startsWith(before.prefix)) return { ...before, key }
   const prefix = record.slice(0, end)
-  return { ref: readRef(prefix.slice(INSTANCE_PREFIX.length, -1)), key, prefix }
+  return { ref: readServicePath(prefix.slice(INSTANCE_PREFIX.length, -1)), key, prefix }
 }
 
 export function readInstanceRecord(key: InstanceKey, value: string): Instance {
   const json = parseRecordJson(value)
   const { weight, enabled, healthy, down, healthSaid, since, drain, connection, copiedFrom } = json
+  const { registeredAt } = json
   const pairs = readMetadata(json['metadata'])
   const { kind, ip, port, cluster } = splitInstanceKey(key)
   const owner = typeof connection === 'string' ? connectionId(intern(connection)) : undefined
@@ -219,7 +197,9 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     times: parseLeaseTimes(pairs),
     since: millis(requireNumber(since)),
     drain: drain === undefined ? undefined : readDrain(drain),
-    drains: readDrains(json['drains']),
+    registeredAt: typeof registeredAt === 'number' ? registeredAt : undefined,
+    ruled: undefined,
+    former: undefined,
     down: down === 'operator' || down === 'checks' ? down : undefined,
     failure: down === 'checks' ? readFailure(json['failure']) : undefined,
     // A release without this field keeps it after a check has passed.
@@ -236,12 +216,13 @@ export function readInstanceRecord(key: InstanceKey, value: string): Instance {
     far: json['far'] === true || undefined,
   }
   // A plain literal is built much faster than a spread, and V8 stores all its fields inline.
-  if (Object.keys(json).every((field) => Object.hasOwn(instance, field))) return instance
-  const { persistentOverride, ...rest } = json
-  if (!isObject(persistentOverride)) return { ...rest, ...instance }
+  if (Object.keys(json).every((field) => Object.hasOwn(instance, field)))
+    return readFormerForms(instance, undefined)
+  const { persistentOverride, drains, ...rest } = json
+  if (!isObject(persistentOverride)) return readFormerForms({ ...rest, ...instance }, drains)
   const { set, ...terms } = persistentOverride
   const override = remainingOverride(readOverride(terms), readOverridableFields(set), instance)
-  return { ...rest, ...instance, override }
+  return readFormerForms({ ...rest, ...instance, override }, drains)
 }
 
 function readRegistration(value: unknown): Registration | undefined {
@@ -259,7 +240,7 @@ function readRegistration(value: unknown): Registration | undefined {
 
 function readOverride(value: unknown): Override | undefined {
   if (!isObject(value)) return undefined
-  const { scope, by, at, ends, said, twinUndo } = value
+  const { scope, by, at, ends, said } = value
   return {
     ...value,
     scope: scope === 'address' ? 'address' : 'instance',
@@ -267,16 +248,7 @@ function readOverride(value: unknown): Override | undefined {
     at: millis(requireNumber(at)),
     ends: readExpiries(ends),
     said: readOverridableFields(said),
-    ...(twinUndo !== undefined && { twinUndo: readOverridableFields(twinUndo) }),
   }
-}
-
-function readExpiries(value: unknown): OverrideExpiries {
-  const pairs: unknown[] = Array.isArray(value) ? value : []
-  return pairs.map((pair) => {
-    const [field, at]: unknown[] = Array.isArray(pair) ? pair : []
-    return [String(field), millis(requireNumber(at))]
-  })
 }
 
 function readDrain(value: unknown): Drain {
@@ -292,34 +264,6 @@ function readDrain(value: unknown): Drain {
   }
 }
 
-function readDrains(value: unknown): AppliedDrains | undefined {
-  if (!isObject(value)) return undefined
-  const { host, dns, nacos, by, at, hasDisabled, hiddenEnds, stamp } = value
-  const until =
-    isObject(host) && typeof host['until'] === 'number' ? millis(host['until']) : undefined
-  return {
-    ...value,
-    host: isObject(host) ? { ...host, until } : undefined,
-    dns: readDrainOptions(dns),
-    nacos: readDrainOptions(nacos),
-    by: asString(by),
-    at: millis(requireNumber(at)),
-    hasDisabled: hasDisabled === true || undefined,
-    hiddenEnds: hiddenEnds === undefined ? undefined : readExpiries(hiddenEnds),
-    stamp: asString(stamp),
-  }
-}
-
-function readDrainOptions(value: unknown): DrainOptions | undefined {
-  if (!isObject(value)) return undefined
-  const { owner, isClusterOnly } = value
-  return {
-    ...value,
-    owner: asString(owner) || undefined,
-    isClusterOnly: isClusterOnly === true || undefined,
-  }
-}
-
 function readMetadata(value: unknown): Metadata {
   const pairs = readPairs(value)
   if (pairs.length === 0) return NO_METADATA
@@ -328,7 +272,7 @@ function readMetadata(value: unknown): Metadata {
   return metadata
 }
 
-function readRef(path: string): ServiceRef {
+export function readServicePath(path: string): ServiceRef {
   const [namespace = '', group = '', name = '', ...more] = path.split('/').map(unescapeName)
   if (more.length > 0) throw new CairnError('invalid_argument', 'invalid service key')
   return {
@@ -342,7 +286,7 @@ function readRef(path: string): ServiceRef {
  * Returns a service's key path. Namespaces and groups need no escaping, since they cannot contain
  * `/` or `%`.
  */
-function pathOf({ namespace, group, name }: ServiceRef): string {
+export function servicePathOf({ namespace, group, name }: ServiceRef): string {
   return `${namespace}/${group}/${escapeName(name)}`
 }
 

@@ -2,14 +2,13 @@
 import { hasRoleCheck } from '../registry/clusters.ts'
 import { usesRoles } from '../registry/routing.ts'
 import { retiresZeroShare } from './share-risks.ts'
-import { formatAddress } from '../../kernel/address.ts'
+import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { TYPE } from '../dns/protocol.ts'
 import { isWildcard, reverseNameOf } from '../dns/stored/names.ts'
 import { findSet } from '../dns/stored/storage-format.ts'
 import { isAddressType } from '../dns/stored/values.ts'
 import type { Instance } from '../registry/instance.ts'
-import { canonicalHostOf } from '../registry/instances.ts'
-import type { RegistryService } from '../registry/state.ts'
+import type { RegistryService, ServiceRef } from '../registry/state.ts'
 import { describeName, type NameViews } from './compare-name.ts'
 import type { ChangeKind, RiskFacts } from './exceptions.ts'
 import type { NameOutcome } from './name-outcome.ts'
@@ -26,7 +25,12 @@ const HIDING_KINDS: ReadonlySet<Risk['kind']> = new Set([
 ])
 
 /** The name of `risk` has a final dot. */
-export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews): RiskFacts {
+export function findRiskFacts(
+  risk: Risk,
+  change: ChangeKind,
+  views: NameViews,
+  listRemembered: (ref: ServiceRef) => readonly Place[],
+): RiskFacts {
   const { name } = risk
   const { before, after } = describeName(name, views)
   const services = views.before
@@ -41,13 +45,17 @@ export function findRiskFacts(risk: Risk, change: ChangeKind, views: NameViews):
   return {
     works: before.works || hasOtherRecords || HIDING_KINDS.has(risk.kind),
     isAnsweredAfter: isAnswered(risk, after),
-    losesOnlyInstance: services.some((it) => losesOnlyInstance(versionsOf(it), change)),
+    losesOnlyInstance: services.some((it) =>
+      losesOnlyInstance(versionsOf(it), change, listRemembered),
+    ),
     losesPrimary: services.some((it) => losesPrimary(versionsOf(it))),
     losesZeroShare: services.some((it) => losesZeroShare(versionsOf(it))),
     awaitsRoles: services.some((it) => awaitsRoles(versionsOf(it))),
     isPtrOfRemovedAddress: isPtrOfRemovedAddress(name, before, views),
   }
 }
+
+export type Place = Pick<Instance, 'ip' | 'port'>
 
 interface ServiceVersions {
   readonly before: RegistryService
@@ -66,22 +74,27 @@ function isAnswered({ name, types = [] }: Risk, after: NameOutcome): boolean {
 }
 
 /**
- * Drained and unhealthy instances count too, so the last healthy one of several is not the only
- * one. Two entries of one address are one instance. For the drain of a host, so are all instances
+ * Drained and unhealthy instances count too, and so does a drained one whose application has
+ * stopped. The last healthy one of several is therefore not the only one.
+ *
+ * Two entries of one address are one instance. For the drain of a host, so are all instances
  * on that host, because none of them can stay behind.
  *
  * An instance that a file merely omits is gone from `after`, and does not match. The file may have
  * lost that line by mistake.
  */
-function losesOnlyInstance({ before, after }: ServiceVersions, change: ChangeKind): boolean {
+function losesOnlyInstance(
+  { before, after }: ServiceVersions,
+  change: ChangeKind,
+  listRemembered: (ref: ServiceRef) => readonly Place[],
+): boolean {
   if (after === undefined || after === before) return false
-  const placeOf = (instance: Instance): string =>
-    change === 'drain_host'
-      ? canonicalHostOf(instance)
-      : formatAddress(canonicalHostOf(instance), instance.port)
+  const placeOf = ({ ip, port }: Place): string =>
+    change === 'drain_host' ? canonicalHost(ip) : formatAddress(canonicalHost(ip), port)
   const { list } = after.instances
-  const isOnePlace = new Set([...before.instances.list, ...list].map(placeOf)).size === 1
-  return isOnePlace && list.length > 0 && !list.some(isInService)
+  if (list.length === 0 || list.some(isInService)) return false
+  const all = [...before.instances.list, ...list, ...listRemembered(before.ref)]
+  return new Set(all.map(placeOf)).size === 1
 }
 
 function losesPrimary({ before, after }: ServiceVersions): boolean {

@@ -66,7 +66,7 @@ function returnToService(instance: Instance): Instance {
     healthy: true,
     metadata,
     drain: undefined,
-    drains: undefined,
+    ruled: undefined,
   }
 }
 

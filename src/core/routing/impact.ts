@@ -4,8 +4,14 @@ import type { RegistryService, ServiceSettings } from '../registry/state.ts'
 import { SPLIT_KEY } from '../registry/routing.ts'
 import { decideSplit, type CanaryDecision } from './canary.ts'
 import { hasRoleCheck } from '../registry/clusters.ts'
-import { drainsOf, requestsDrain, withoutDrains } from '../registry/drain-marks.ts'
-import { removeDrain } from '../registry/drain-reasons.ts'
+import { withoutOverride } from '../registry/override.ts'
+import {
+  drainsOf,
+  requestsDrain,
+  withEndedRules,
+  withoutDrains,
+} from '../registry/rules/apply-rules.ts'
+import { HOST_LABEL, isDrain, isHostRule } from '../registry/rules/rule.ts'
 import { hasDrain } from './instance-status.ts'
 
 /** A change that an operator intends. A drain or a removal has the effect of disabling. */
@@ -64,11 +70,20 @@ export function disable(instance: Instance): Instance {
   return { ...instance, enabled: false }
 }
 
-/** Returns an instance after the end of the drain with the label `owner`, or of its own drains. */
-export function undrain(instance: Instance, owner?: string): Instance {
-  const own = withoutDrains(instance)
-  if (removeDrain(own.drains, owner) !== null) return instance
-  return { ...own, drains: undefined, drain: undefined }
+/**
+ * Returns an instance after the end of the drains with a label, or else of all but its host's.
+ * `HOST_LABEL` stands for the drains of the host.
+ */
+export function undrain(instance: Instance, label?: string): Instance {
+  return withEndedRules(instance, (rule) => {
+    if (isHostRule(rule) || label === HOST_LABEL) return isHostRule(rule) && label === HOST_LABEL
+    return isDrain(rule) && (label === undefined || rule.label === label)
+  })
+}
+
+/** Returns an instance with the values that its client has registered. */
+export function reset(instance: Instance): Instance {
+  return withValues(instance, withoutOverride(withoutDrains(instance)))
 }
 
 /**
@@ -77,6 +92,6 @@ export function undrain(instance: Instance, owner?: string): Instance {
  */
 export function withValues(before: Instance, values: Partial<Instance>): Instance {
   const after = { ...before, ...values }
-  const staysDrained = !before.enabled && drainsOf(before) !== undefined
+  const staysDrained = !before.enabled && drainsOf(before).length > 0
   return staysDrained || requestsDrain(after.metadata) ? disable(after) : after
 }

@@ -44,12 +44,12 @@ export const INSTANCE_STATUS = {
 
 type StatusFields = Pick<
   Instance,
-  'enabled' | 'weight' | 'drain' | 'drains' | 'healthy' | 'kind' | 'down' | 'pending' | 'copiedFrom'
+  'enabled' | 'weight' | 'drain' | 'ruled' | 'healthy' | 'kind' | 'down' | 'pending' | 'copiedFrom'
 >
 
 export function instanceStatusOf(instance: StatusFields): number {
   if (!instance.enabled)
-    return instance.drains?.hasDisabled ? INSTANCE_STATUS.DRAINED : INSTANCE_STATUS.DISABLED
+    return instance.ruled?.isEnabled ? INSTANCE_STATUS.DRAINED : INSTANCE_STATUS.DISABLED
   if (!(instance.weight > 0)) return INSTANCE_STATUS.WEIGHT_ZERO
   if (instance.drain?.phase === 'drained') return INSTANCE_STATUS.DRAINED
   if (!instance.healthy) return unhealthyStatus(instance)

@@ -2,7 +2,7 @@
  * Decides which of an operator's decisions the Nacos clients of a service follow, and lists the
  * instances that routing leaves them.
  */
-import { drainsOf } from '../registry/drain-marks.ts'
+import { coversNacos, drainsOf } from '../registry/rules/apply-rules.ts'
 import type { InstanceKey } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
@@ -56,8 +56,7 @@ export function hasSplit(service: RegistryService): boolean {
 
 /** Returns true if an operator has drained an instance from Nacos clients, or drained its host. */
 export function isDrainedFromClients(instance: Instance): boolean {
-  const drains = drainsOf(instance)
-  return (drains?.nacos ?? drains?.host) !== undefined
+  return drainsOf(instance).some(coversNacos)
 }
 
 /**

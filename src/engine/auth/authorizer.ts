@@ -50,7 +50,7 @@ import {
   type WriteService,
 } from './actions.ts'
 import type { DenialAudit } from './denial-audit.ts'
-import type { ServiceScope } from '../../core/registry/host-rules.ts'
+import type { ServiceScope } from '../../core/registry/rules/scopes.ts'
 import type { Credential } from '../../core/auth/credential.ts'
 import type { WriteCondition } from '../store/write-condition.ts'
 

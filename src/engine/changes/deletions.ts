@@ -12,10 +12,16 @@ import type { RegistryService } from '../../core/registry/state.ts'
 import { disable } from '../../core/routing/impact.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Naming } from '../naming/naming.ts'
+import type { RuleEnds } from '../rules/rule-ends.ts'
 import type { ServiceEdit } from './service-edit.ts'
 
 /** The removals that share a transaction. */
 const REMOVALS_AT_ONCE = 50
+
+export interface DeletionDeps {
+  readonly naming: Naming
+  readonly ruleEnds: Pick<RuleEnds, 'afterDeletion'>
+}
 
 export interface InstanceDeletion extends InstanceAddress {
   readonly cluster: ClusterName
@@ -24,7 +30,10 @@ export interface InstanceDeletion extends InstanceAddress {
 }
 
 /** Deletes the entries at an address, of both kinds unless the request names one. */
-export function toInstanceDeletion(naming: Naming, request: InstanceDeletion): ServiceEdit<void> {
+export function toInstanceDeletion(
+  { naming, ruleEnds }: DeletionDeps,
+  request: InstanceDeletion,
+): ServiceEdit<void> {
   const { ip, port, cluster, isByOwnUnit } = request
   const kinds = request.isKindNamed ? [request.kind] : (['persistent', 'ephemeral'] as const)
   const select = (service: RegistryService | undefined): readonly Instance[] =>
@@ -33,6 +42,7 @@ export function toInstanceDeletion(naming: Naming, request: InstanceDeletion): S
     )
   return {
     addresses: [request],
+    needsNoQuorum: true,
     intend(service) {
       // The instance of a connected client stays.
       const leaving = select(service).filter((it) => it.connection === undefined || !isLive(it))
@@ -50,12 +60,16 @@ export function toInstanceDeletion(naming: Naming, request: InstanceDeletion): S
       // The durable write can fail, so it goes first.
       for (const key of keys.toSorted((a, b) => Number(isStored(b)) - Number(isStored(a))))
         await naming.deregister(grant, key, isByOwnUnit)
+      if (!isByOwnUnit) await ruleEnds.afterDeletion(request.ref, keys)
     },
   }
 }
 
 /** Deletes a service. The outcome is the instances that were deleted with it. */
-export function toServiceDeletion(naming: Naming): ServiceEdit<readonly Instance[]> {
+export function toServiceDeletion({
+  naming,
+  ruleEnds,
+}: DeletionDeps): ServiceEdit<readonly Instance[]> {
   const deleted = new Set<Instance>()
   return {
     intend({ ref, instances }) {
@@ -72,6 +86,8 @@ export function toServiceDeletion(naming: Naming): ServiceEdit<readonly Instance
         await Promise.all(batch.map(async ({ key }) => naming.deregister(grant, key)))
         for (const instance of batch) deleted.add(instance)
       }
+      const keys = Array.from(deleted, ({ key }) => key)
+      await ruleEnds.afterDeletion(grant.action.service, keys)
       const outcome = await naming.services.deleteService(grant)
       if (outcome === 'not_found' && deleted.size === 0) throw serviceNotFound()
       if (outcome === 'not_empty')

@@ -4,16 +4,18 @@
  * `engine/records`. Nacos' API, bridges and expiry write directly, because they have nobody who
  * could accept a risk.
  */
-import type { InstanceTarget, ReturnChecks } from '../drains/return-checks.ts'
+import type { ReturnChecks } from '../rules/return-checks.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
-import { HOST_MARK } from '../../core/registry/drain-marks.ts'
+import { withEndedRules } from '../../core/registry/rules/apply-rules.ts'
+import { endsHostDrain } from '../../core/registry/rules/host-drains.ts'
+import type { InstanceTarget } from '../../core/registry/rules/subject.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { emptyService, type RegistryService } from '../../core/registry/state.ts'
 import { mayBeRefused, type GuardOptions } from '../../core/risks/exceptions.ts'
 import { findReplacement, type Replacement } from '../../core/risks/replacement.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
-import { disable, undrain } from '../../core/routing/impact.ts'
+import { disable } from '../../core/routing/impact.ts'
 import type { Action, AdminAction, DrainHosts, ReadService, WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import {
@@ -21,17 +23,26 @@ import {
   type DefinitionChangeDeps,
   type DefinitionTarget,
 } from '../definitions/definition-change.ts'
-import type { HostDrainOutcome, HostDrainRequest, HostDrains } from '../drains/host-drains.ts'
+import type {
+  HostDrainOutcome,
+  HostDrainRequest,
+  HostDrains,
+  HostUndrainOptions,
+} from '../rules/host-drains.ts'
 import { tryAssessing, type Guard } from '../guard/guard.ts'
 import { throwIfRefused } from '../../core/risks/refusal.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { InstanceSpec } from '../naming/instance-builder.ts'
-import type { Naming } from '../naming/naming.ts'
 import type { Change, Released, ReleaseRequest, Releases } from '../releases/releases.ts'
 import type { Forecast } from '../releases/service-plan.ts'
 import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
 import type { MaybePromise } from '../store/store-client.ts'
-import { toInstanceDeletion, toServiceDeletion, type InstanceDeletion } from './deletions.ts'
+import {
+  toInstanceDeletion,
+  toServiceDeletion,
+  type DeletionDeps,
+  type InstanceDeletion,
+} from './deletions.ts'
 import {
   toPolicyEdit,
   toServiceCreation,
@@ -43,17 +54,16 @@ import { isInService } from '../../core/routing/instance-status.ts'
 
 export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
 
-interface HostUndrainRequest {
+interface HostUndrainRequest extends HostUndrainOptions {
   readonly host: string
   readonly ifReady: boolean
   readonly heardWithinMs: number | undefined
 }
 
-interface Deps extends DefinitionChangeDeps {
+interface Deps extends DefinitionChangeDeps, DeletionDeps {
   readonly guard: Guard
   readonly releases: Releases
   readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofHost' | 'ofNamespaceAlias'>
-  readonly naming: Naming
   readonly hostDrains: HostDrains
   readonly returnChecks: ReturnChecks
   readonly namespaces: Pick<Namespaces, 'setAlias'>
@@ -75,11 +85,11 @@ export class GuardedChanges {
   }
 
   ofInstanceDeletion(request: InstanceDeletion): ServiceEdit<void> {
-    return toInstanceDeletion(this.#deps.naming, request)
+    return toInstanceDeletion(this.#deps, request)
   }
 
   ofServiceDeletion(): ServiceEdit<readonly Instance[]> {
-    return toServiceDeletion(this.#deps.naming)
+    return toServiceDeletion(this.#deps)
   }
 
   ofPolicy(edit: PolicyEdit): ServiceEdit<PolicyOutcome> {
@@ -139,7 +149,7 @@ export class GuardedChanges {
     drain: (grant: Grant<WriteService>) => Promise<Outcome>,
   ): Promise<Outcome | Exclude<Replacement, 'available'>> {
     const { naming, guard } = this.#deps
-    await naming.withTargets(grant, [address], () => undefined)
+    await naming.afterSync(grant, () => undefined)
     return guard.run<WriteService, Outcome | 'expected' | 'none'>(grant, () => {
       const service = naming.find(grant) ?? emptyService(address.ref)
       const replacement = findReplacement(service, select(service), address.owner)
@@ -149,13 +159,14 @@ export class GuardedChanges {
     })
   }
 
-  drainHost(
+  async drainHost(
     grant: Grant<DrainHosts>,
     options: GuardOptions,
     request: HostDrainRequest,
   ): Promise<Guarded<HostDrainOutcome>> {
-    const { changeRisks, hostDrains } = this.#deps
+    const { changeRisks, hostDrains, durable } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'drain_host' })
+    await durable.afterSync(grant, () => undefined)
     const assess = (): Promise<RiskReport> =>
       changeRisks.ofHost(grant, query, request.host, disable)
     return this.#run(grant, query, assess, (own) => hostDrains.begin(own, request))
@@ -164,13 +175,18 @@ export class GuardedChanges {
   undrainHost(
     grant: Grant<DrainHosts>,
     options: GuardOptions,
-    { host, ifReady, heardWithinMs }: HostUndrainRequest,
+    { host, ifReady, heardWithinMs, ...whose }: HostUndrainRequest,
   ): Promise<Guarded<HostDrainOutcome>> {
     const { changeRisks, hostDrains } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
-    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, endHostDrain)
+    const request = { ...whose, user: grant.account }
+    const undrain = (instance: Instance): Instance =>
+      withEndedRules(instance, (rule) => endsHostDrain(rule, request))
+    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, undrain)
     return this.#run(grant, query, assess, (own) =>
-      ifReady ? hostDrains.endIfReady(own, host, heardWithinMs) : hostDrains.end(own, host),
+      ifReady
+        ? hostDrains.endIfReady(own, host, whose, heardWithinMs)
+        : hostDrains.end(own, host, whose),
     )
   }
 
@@ -214,7 +230,7 @@ export class GuardedChanges {
     }
     return {
       sync: async (grant) =>
-        addresses === undefined
+        addresses === undefined || edit.needsNoQuorum !== true
           ? naming.afterSync(grant, () => undefined)
           : naming.withTargets(grant, addresses, () => undefined),
       forecast: (grant) => Promise.resolve([(latest = forecastOf(grant))]),
@@ -229,10 +245,6 @@ function listReturning({ ref, before, after }: Forecast): readonly InstanceTarge
     const edited = isInService(instance) ? undefined : after?.instances.get(instance.key)
     return edited !== undefined && isInService(edited) ? { ref, key: instance.key } : []
   })
-}
-
-function endHostDrain(instance: Instance): Instance {
-  return undrain(instance, HOST_MARK)
 }
 
 interface AliasRequest {

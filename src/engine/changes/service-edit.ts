@@ -8,11 +8,10 @@ import type { MaybePromise } from '../store/store-client.ts'
 
 /** A change of one service. */
 export interface ServiceEdit<Outcome> {
-  /**
-   * The instances that the edit changes, if it changes nothing else. While all of them are
-   * ephemeral, the edit needs no quorum.
-   */
+  /** The instances that the edit changes, if it changes nothing else. */
   readonly addresses?: readonly InstanceAddress[] | undefined
+  /** Set if the edit makes no rule, and so needs no quorum while all `addresses` are ephemeral. */
+  readonly needsNoQuorum?: true
   /** The secret that the request sends with a new check. See `secretOf`. */
   readonly password?: string | undefined
   /**

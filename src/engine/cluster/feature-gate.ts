@@ -76,6 +76,11 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
+  /** Returns true if a member may be below the level. */
+  hasMemberBelow(level: FeatureLevel): boolean {
+    return this.#deps.features.others.some((name) => this.#obstacle(name, level) !== undefined)
+  }
+
   /** Returns the level that a member has announced, and its stored one if it is not connected. */
   #knownLevelsOf(name: MemberName): readonly FeatureLevel[] {
     const { features } = this.#deps

@@ -13,7 +13,8 @@ import { operatorHealth } from '../../core/health/health-precedence.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
 import { removal, type RegistryChange } from '../../core/registry/changes.ts'
 import { secretOf } from '../../core/registry/checkers/checker.ts'
-import { withoutDrains } from '../../core/registry/drain-marks.ts'
+import { splitWrite, withoutDrains, withoutRules } from '../../core/registry/rules/apply-rules.ts'
+import type { Rule } from '../../core/registry/rules/rule.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, OwnInstance } from '../../core/registry/instance.ts'
 import { parseLeaseTimes } from '../../core/registry/lease-times.ts'
@@ -25,6 +26,7 @@ import {
   emptyService,
   findService,
   type RegistryService,
+  type ServiceRef,
   type ServiceSettings,
 } from '../../core/registry/state.ts'
 import { addressOf } from '../../core/roles/primary-record.ts'
@@ -39,12 +41,16 @@ import {
   type NamingDecision,
 } from '../naming/audited-write.ts'
 import type { NamingDeps } from '../naming/naming.ts'
+import type { RuleBook } from '../rules/rule-book.ts'
+import type { RuleEnds } from '../rules/rule-ends.ts'
 import type { Forecast } from '../releases/service-plan.ts'
 
 /** How often a service is planned again because other clients keep changing it between writes. */
 const PLANS_MAX = 10
 
 interface Deps extends AuditedWriteDeps, Pick<NamingDeps, 'builder' | 'collisions'> {
+  readonly ruleBook: Pick<RuleBook, 'entriesWithout'>
+  readonly ruleEnds: Pick<RuleEnds, 'afterDeletion'>
   readonly primaries: NamingDeps['primaries'] & {
     /** Returns the store writes with which new instances replace or inherit a primary. */
     entriesForAddition(
@@ -150,6 +156,9 @@ export class Definitions {
    * Planning again for each further one would cost time quadratic in the size of the service, so
    * those only check that their own instances are as planned. Either way, no write undoes a
    * concurrent drain or another owner's change, and repeating an interrupted request completes it.
+   *
+   * The limits were checked for the whole plan, and not for each write: a service at its limit
+   * holds both its old and its new instances for a moment.
    */
   async write(
     grant: Grant<WriteService>,
@@ -158,8 +167,14 @@ export class Definitions {
   ): Promise<void> {
     const provenKeys = new Set(allProven.values().filter(isPersistentKey))
     const isOwnerLeaving = request.definition === undefined
-    const decide = (edits: readonly SwitchEdit[]): Omit<NamingDecision<never>, 'outcome'> =>
-      this.#decide(grant, request, this.#toChanges(grant, request, edits, provenKeys))
+    const removed = new Set<InstanceKey>()
+    const decide = (edits: readonly SwitchEdit[]): Omit<NamingDecision<never>, 'outcome'> => {
+      for (const edit of edits) if (edit.kind === 'removal') removed.add(edit.key)
+      const changes = this.#toChanges(grant, request, edits, provenKeys)
+      const replaced = this.#listReplaced(grant.action.service, edits)
+      const entries = this.#listRoleEntries(grant, request, changes)
+      return { changes, entries: [...entries, ...this.#deps.ruleBook.entriesWithout(replaced)] }
+    }
     for (let plans = 0; plans < PLANS_MAX; plans++) {
       const [forecast, rest] = await writeAudited(this.#deps, grant, () => {
         const now = forecastNow()
@@ -170,7 +185,10 @@ export class Definitions {
         return { ...decide(first), outcome: [now, others] as const }
       })
       if (forecast.plan.differences.length > 0) onWritten(forecast)
-      if (await this.#writeRest(grant, forecast, rest, decide)) return
+      if (!(await this.#writeRest(grant, forecast, rest, decide))) continue
+      if (request.isByOwnUnit !== true && removed.size > 0)
+        await this.#deps.ruleEnds.afterDeletion(forecast.ref, [...removed])
+      return
     }
     throw new CairnError('unavailable', 'another client keeps changing the service: try again')
   }
@@ -199,24 +217,29 @@ export class Definitions {
     return true
   }
 
-  /**
-   * Completes one write. The limits were checked for the whole plan, and not for this write: a
-   * service at its limit holds both its old and its new instances for a moment.
-   */
-  #decide(
+  /** Lists the overrides that the values of some edits replace. */
+  #listReplaced(ref: ServiceRef, edits: readonly SwitchEdit[]): readonly Rule[] {
+    return edits.flatMap((edit) => {
+      if (edit.kind !== 'put') return []
+      const before = this.#deps.registry.find(ref, edit.key)
+      return before?.ruled === undefined ? [] : splitWrite(before, edit.put.to).replaced
+    })
+  }
+
+  /** Returns the store writes with which added and removed instances change a primary's record. */
+  #listRoleEntries(
     grant: Grant<WriteService>,
     { isByOwnUnit }: DefinitionRequest,
     changes: readonly RegistryChange[],
-  ): Omit<NamingDecision<never>, 'outcome'> {
-    if (isByOwnUnit === true || changes.length === 0) return { changes }
+  ): readonly EntryChange[] {
+    if (isByOwnUnit === true || changes.length === 0) return []
     const { primaries } = this.#deps
     const removed = changes.flatMap((each) => (each.kind === 'instance_removed' ? each.key : []))
     const added = changes.flatMap((each) => (each.kind === 'instance_put' ? each.after : []))
-    const entries = [
+    return [
       ...primaries.entriesForRemoval(grant, removed),
       ...primaries.entriesForAddition(grant, added, removed),
     ]
-    return { changes, entries }
   }
 
   #toChanges(
@@ -237,11 +260,16 @@ export class Definitions {
         const after = this.#buildNew(grant, edit.put, isProven, owner)
         return [{ kind: 'instance_put', ref, after, reason: 'registered' }]
       }
-      const own = withoutDrains(before)
-      const values = edit.kind === 'put' ? valuesAfter(own, edit.put) : {}
+      const own = withoutRules(before)
+      const values = edit.kind === 'put' ? valuesAfter(before, edit.put) : {}
       // Members keep their own check results over a stored health, unless it is marked as newer.
       const health = isProven && before.down === 'checks' ? operatorHealth(before, true) : {}
-      const after = builder.build(ref, before, { ...own, ...values, ...health })
+      const after = builder.build(
+        ref,
+        before,
+        { ...own, ...values, ...health },
+        this.#listReplaced(ref, [edit]),
+      )
       return [{ kind: 'instance_put', ref, after, reason: 'updated' }]
     })
   }
@@ -283,7 +311,7 @@ export class Definitions {
     } as const
     const added = builder.fromRegistration(grant.action.service, undefined, spec, undefined)
     if (previous === undefined) return added
-    return builder.inheritDrains(grant.action.service, withoutDrains(added), previous)
+    return builder.inherit(grant.action.service, withoutRules(added), previous)
   }
 }
 
@@ -292,9 +320,11 @@ function isPersistentKey(key: InstanceKey): boolean {
 }
 
 /** The file's values replace an operator's override of the same fields. */
-function valuesAfter(own: OwnInstance, { to }: InstancePut): Partial<OwnInstance> {
-  const override = remainingOverride(own.override, overriddenValues(own), to)
-  return { ...to, times: parseLeaseTimes(to.metadata), override }
+function valuesAfter(before: Instance, { to }: InstancePut): Partial<OwnInstance> {
+  const own = withoutRules(before)
+  const { values } = splitWrite(before, to)
+  const override = remainingOverride(own.override, overriddenValues(own), values)
+  return { ...to, ...values, times: parseLeaseTimes(to.metadata), override }
 }
 
 function listLeftUnhealthy(service: RegistryService | undefined, plan: Plan): readonly Instance[] {

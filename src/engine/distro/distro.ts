@@ -5,7 +5,6 @@
  */
 import { CairnError } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
-import { hasDecision } from '../../core/distro/decision-versions.ts'
 import { asRecordId, recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   decodeDistroMessage,
@@ -19,7 +18,7 @@ import { GONE, OPEN } from '../../core/distro/record.ts'
 import { RECORD_POSITIONS, type ReplicaRecord } from '../../core/distro/replicas.ts'
 import type { InstanceLease } from '../../core/health/lease.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
-import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
+import { REQUESTED_REASONS, RULE_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
@@ -30,6 +29,7 @@ import { SnapshotLoader } from './snapshot-loader.ts'
 import { isSyncRequest, SyncRequestThrottle, type SyncRequest } from './request-throttle.ts'
 import { DistroRecords } from './records.ts'
 import { StatusReporter } from './status-reporter.ts'
+import { highestVersion } from '../../core/distro/former-versions.ts'
 import { ExpiryDecisions } from './expiry-decisions.ts'
 import type { ClusterExpiryPolicy } from '../health/lease-expiry.ts'
 import type { NamingCluster } from '../naming/cluster-port.ts'
@@ -181,17 +181,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     this.#batcher.sendIfDue()
   }
 
-  repeatDecisions(ref: ServiceRef, key: InstanceKey, decided: readonly string[]): void {
-    const before = this.records.instanceOf({ ref, key })
-    if (before?.kind !== 'ephemeral' || decided.length === 0) return
-    this.records.write(ref, key, before, { before, decided })
-    this.#batcher.sendIfDue()
-  }
-
-  decidedAt(ref: ServiceRef, key: InstanceKey, decision: string): number {
-    return this.records.find(ref, key)?.decisions?.[decision] ?? 0
-  }
-
   isRecentlyRemoved(ref: ServiceRef, key: InstanceKey): boolean {
     const replica = this.records.find(ref, key)
     return replica?.stage === GONE && this.records.ages.ageOf(replica) < DEREGISTER_GRACE_MS
@@ -265,7 +254,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     // The only member of a cluster has no peer that could confirm its old records.
     const isPeerComplete = result.isComplete && this.#deps.peers.others.length > 0
     this.records.stale.removeUnconfirmed(isPeerComplete, this.#deps.state.may('vouch_for_records'))
-    this.records.finishLoading()
     this.#checkResults.applyDeferred()
     this.#deps.state.apply({ kind: 'loaded', ...result })
     this.#deps.membership.refresh()
@@ -300,14 +288,15 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     }
     const replica = this.records.find(ref, key)
     if (origin !== 'member') this.#recordExpiry(replica, true)
-    const isCertain = origin === 'member' || this.#deps.state.may('speak_for_cluster')
-    this.records.expire(ref, before, isCertain)
+    this.records.evict(ref, key)
   }
 
   #onPut(change: AppliedChange & { readonly kind: 'instance_put' }): void {
     const { ref, before, after, reason } = change
     const isMoved = reason === 'recovered' && before?.connection !== after.connection
-    if (REQUESTED_REASONS.has(reason) || isMoved) this.records.write(ref, after.key, after, change)
+    const isOfClient = REQUESTED_REASONS.has(reason) && !RULE_REASONS.has(reason)
+    if (isOfClient || isMoved || change.isDecision)
+      this.records.write(ref, after.key, after, change)
     else if (reason === 'disconnected' || reason === 'unheard') this.records.close(ref, after.key)
     else if (reason === 'silent') this.#recordExpiry(this.records.find(ref, after.key), false)
   }
@@ -438,8 +427,10 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   #accept(records: readonly WireRecord[]): void {
     // The first record has waited longest. Only registrations carry their own timestamp:
-    // an operator's write keeps that of the registration before it.
-    const first = records.find(({ stage, decisions }) => stage === OPEN && !hasDecision(decisions))
+    // a decision in the forms of 0.12.0 keeps that of the registration before it.
+    const first = records.find(
+      ({ stage, at, decisions }) => stage === OPEN && highestVersion(decisions) < at,
+    )
     const lateMs = first === undefined ? 0 : this.#deps.clock.wall() - first.at
     this.#lateMs = Math.max(this.#lateMs, lateMs)
     this.records.accept(records, 'news')

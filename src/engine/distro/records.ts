@@ -2,47 +2,36 @@
  * Keeps this member's version of each ephemeral instance's record, and merges the peers' records.
  *
  * The registry has an instance's values. A `ReplicaRecord` has what Distro needs beside them: the
- * version and stage of the last edit, the member that holds the client's connection, and a version
- * for each *decision* of an operator, such as a drain. Decisions have versions of their own because
- * a client can register again on a member that has not heard of a drain yet. That record is the
- * newer one, but must not undo the drain. Versions come from a clock that follows the wall clock,
- * and never falls behind a version that this member has seen (`makeVersion`, `catchUp`).
+ * version and stage of the last edit, and the member that holds the client's connection. Versions
+ * come from a clock that follows the wall clock, and never falls behind a version that this member
+ * has seen (`makeVersion`, `catchUp`). Drains and overrides are rules in the durable store, so
+ * Distro carries them only for a member of 0.12.0 (`former-versions.ts`).
  *
  * Three local events change a record:
  *
  * - A request makes a new version, which is a tombstone if the instance is gone (`write`).
  * - The end of a connection advances the stage, and keeps the version (`close`).
- * - An expiry drops the record without a tombstone (`expire`). `ExpiredInstances` remembers its
- *   decisions for a while, because a peer may still have the instance without them.
+ * - An expiry drops the record without a tombstone (`expire`).
  *
  * A peer's record goes through these steps in `#merge`. The cases of `merge-record.ts` are only the
  * third, so they are not the whole rule.
  *
  * 1. A record with a version or an age of over a century is corrupt, and is skipped.
- * 2. If the record is newer, but this member has a later decision, the record is rewritten to
- *    include that decision (`#withLocalDecisions`). A tombstone takes only the decisions' versions.
- *    Nothing is added from a local copy that `StaleRecords` regards as old.
+ * 2. If the record is newer, but this member has a later decision in the forms of 0.12.0, the
+ *    record is rewritten to include that decision (`#withLocalDecisions`).
  * 3. `mergeRecord` decides what becomes of the record and the instance.
- * 4. If that discards a live update which has a later decision, the verdict is overruled: the local
- *    record takes the decision, and is merged in place of the peer's (`#adoptDecisions`).
- * 5. An instance that exceeds the cluster's quota is skipped. Otherwise the result is stored. It is
- *    sent to the peers if step 3 asks for that, or if step 2 or 4 has made a new version.
+ * 4. An instance that exceeds the cluster's quota is skipped. Otherwise the result is stored. It is
+ *    sent to the peers if step 3 asks for that, or if step 2 has made a new version.
  *
  * `accept` commits the changes of a message's records together, and only then applies the
  * heartbeats that they carry (`applyHeartbeat`).
- *
- * The tests are in `test/engine/distro`, with steps 2 and 4 in `decisions.test.ts`.
  */
 import {
-  advanceVersions,
-  hasDecision,
-  hasNewerDecision,
   highestVersion,
+  outranking,
+  withDecisionsOf,
   type DecisionVersions,
-} from '../../core/distro/decision-versions.ts'
-import { mergeDecisions, type DecidedInstance } from '../../core/distro/merge-decisions.ts'
-import { changedDecisions } from '../../core/registry/decisions.ts'
-import { hasSameClientState } from '../../core/registry/registration.ts'
+} from '../../core/distro/former-versions.ts'
 import { recordIdOf, type RecordId } from '../../core/distro/ids.ts'
 import {
   wireRecordLength,
@@ -69,7 +58,6 @@ import {
   encodeInstanceRecord,
   instanceRecordKey,
   readInstanceKey,
-  readInstanceRecord,
   type ParsedInstanceKey,
 } from '../../core/registry/storage-format.ts'
 import { withInstanceFields, type Instance } from '../../core/registry/instance.ts'
@@ -79,12 +67,10 @@ import {
   mergeRecord,
   type LocalRecordState,
   type MergeContext,
-  type MergeResult,
 } from '../../core/distro/merge-record.ts'
 import { RecordAges, type DistroDeps } from './record-ages.ts'
 import { StaleRecords, type ReplicationSource } from './stale-records.ts'
 import { recordVersionKey, readReplicas, encodeRecordVersion } from './stored-versions.ts'
-import { ExpiredInstances } from './expired-instances.ts'
 import { ClusterQuota } from './cluster-quota.ts'
 import { DEAD_MS, TOMBSTONE_TTL_MS, HEARTBEAT_SKEW_MS } from '../../core/cluster/timing.ts'
 
@@ -96,8 +82,8 @@ const CENTURY_MS = 100 * 365 * 86_400_000
 /** What a request has done to an instance. */
 interface InstanceWrite {
   readonly before: Instance | undefined
-  /** See `InstancePut.decided`. */
-  readonly decided?: readonly string[] | undefined
+  /** See `InstancePut.isDecision`. */
+  readonly isDecision?: true | undefined
 }
 
 /**
@@ -110,7 +96,6 @@ export class DistroRecords {
   readonly stale: StaleRecords
   readonly quota: ClusterQuota
   readonly #deps: DistroDeps
-  readonly #expired = new ExpiredInstances()
   /** Called when a record must be sent to peers. */
   readonly #onChanged: (name: RecordId) => void
   /** Called when a peer sends a record that is rejected because it has already expired. */
@@ -120,11 +105,6 @@ export class DistroRecords {
    * timestamps based on wall-clock milliseconds.
    */
   #highest = 0
-  /**
-   * Up to this timestamp, this member may have loaded decisions that 0.7.0 stored without
-   * versions. Undefined until the member has loaded its peers' records.
-   */
-  #unversionedUntil: number | undefined
 
   constructor(
     deps: DistroDeps,
@@ -152,16 +132,15 @@ export class DistroRecords {
     ref: ServiceRef,
     key: InstanceKey,
     after: Instance | undefined,
-    { before, decided }: InstanceWrite = { before: after },
+    { before, isDecision }: InstanceWrite = { before: after },
   ): void {
     const { clock, self } = this.#deps
     const now = this.makeVersion()
     const name = recordIdOf(ref, key)
     const existing = this.replicas.get(name)
-    const decisions = after && this.#decisionsAfter(name, after, { before, decided }, now)
+    const decisions = after && this.#decisionsAfter(existing, { before, isDecision }, now)
     // This member may be behind, so an operator's write must not outrank the client's latest.
-    const isDecisionOnly = decided && before && after && hasSameClientState(before, after)
-    const at = isDecisionOnly && existing ? existing.at + 1 : now
+    const at = isDecision && existing ? existing.at + 1 : now
     const holder = this.#holderOf(before, after, existing, now)
     const stage = this.#stageOf(after, existing)
     const version = { at, by: self.member, stage }
@@ -176,40 +155,18 @@ export class DistroRecords {
       displaced: this.#displacedBy(holder, existing),
     }
     this.ages.onReplace(existing, replica)
-    if (stage === GONE) this.#keepUndrains(existing, before)
     this.#put(replica)
     this.#onChanged(name)
   }
 
-  /** Notes that the records from disk and from peers are loaded. Later calls do nothing. */
-  finishLoading(): void {
-    this.#unversionedUntil ??= this.latest
-  }
-
-  /**
-   * Returns the versions of an instance's decisions after a write. Those that only follow from a
-   * rule or a script advance as little as possible, so they yield to any that this member lacks.
-   */
+  /** A new instance outranks the decisions that a member of 0.12.0 has on its predecessor. */
   #decisionsAfter(
-    name: RecordId,
-    after: Instance,
-    { before, decided }: InstanceWrite,
+    existing: ReplicaRecord | undefined,
+    { before, isDecision }: InstanceWrite,
     now: number,
   ): DecisionVersions | undefined {
-    const versions = before ? this.replicas.get(name)?.decisions : this.#endOfLastLife(name)
-    if (before !== undefined && decided === undefined) return versions
-    const least = (this.#unversionedUntil ?? now) + 1
-    const changed = advanceVersions(versions, changedDecisions(before, after), least)
-    const decisions = advanceVersions(changed, decided ?? [], now)
-    this.catchUp(highestVersion(decisions))
-    return decisions
-  }
-
-  /** Returns the versions with which a new instance outranks the decisions on its predecessor. */
-  #endOfLastLife(name: RecordId): DecisionVersions | undefined {
-    const expired = this.#expired.get(name)
-    const last = this.replicas.get(name) ?? (expired?.isCertain === true ? expired : undefined)
-    return last && { all: Math.max(last.at, highestVersion(last.decisions) + 1) }
+    if (isDecision === true) return outranking(existing?.decisions, now)
+    return before ? existing?.decisions : existing && outranking(existing.decisions, existing.at)
   }
 
   /** Returns a version higher than any that this member has created or seen. */
@@ -242,21 +199,8 @@ export class DistroRecords {
     if (existing?.stage === OPEN) this.#advance(existing, CLOSED)
   }
 
-  /**
-   * Drops an expired instance's record without creating a version or a tombstone. `isCertain` is
-   * false if this member may have missed the instance's heartbeats.
-   */
-  expire(ref: ServiceRef, instance: Instance, isCertain: boolean): void {
-    const existing = this.find(ref, instance.key)
-    if (existing !== undefined && hasDecision(existing.decisions)) {
-      const { name, decisions } = existing
-      const expiredAt = this.#deps.clock.now()
-      this.#expired.add(name, { instance, decisions, at: this.latest, isCertain, expiredAt })
-    }
-    this.#evict(ref, instance.key)
-  }
-
-  #evict(ref: ServiceRef, key: InstanceKey): void {
+  /** Drops an expired instance's record without creating a version or a tombstone. */
+  evict(ref: ServiceRef, key: InstanceKey): void {
     const existing = this.find(ref, key)
     if (existing === undefined || existing.stage === GONE) return
     this.replicas.delete(existing.name)
@@ -270,14 +214,13 @@ export class DistroRecords {
   evictIncomplete(): void {
     for (const replica of this.replicas.all()) {
       if (replica.stage === GONE || this.instanceOf(replica) !== undefined) continue
-      this.#evict(replica.ref, replica.key)
+      this.evict(replica.ref, replica.key)
     }
   }
 
   /** Removes tombstones that have passed their retention time. */
   pruneTombstones(): void {
     const { clock, copy } = this.#deps
-    this.#expired.prune(clock.now())
     for (const tombstone of this.replicas.expireTombstones(clock.now() - TOMBSTONE_TTL_MS)) {
       copy.put(recordVersionKey(tombstone), undefined)
     }
@@ -469,11 +412,7 @@ export class DistroRecords {
     const local = { name, ref, key, record: previous, instance }
     const incoming = this.#withLocalDecisions(sent, local)
     this.stale.onRecord(name, sent, source, previous === undefined)
-    const result = mergeRecord(incoming, local, context)
-    const isDiscarded = result.record === undefined && result.change === undefined
-    const { record, change, send } =
-      (isDiscarded && this.#adoptDecisions(sent, local, context)) || result
-    const { rejected, isHeartbeat } = result
+    const { record, change, send, rejected, isHeartbeat } = mergeRecord(incoming, local, context)
     if (change?.kind === 'instance_put') this.quota.check(ref, instance, change.after)
     if (record !== undefined && context.isLive) this.ages.onReplace(previous, record)
     if (record !== undefined) this.#putReceived(record, previous)
@@ -488,46 +427,15 @@ export class DistroRecords {
     return { change, isHeartbeat: isHeartbeat === true }
   }
 
-  /** Adds to a peer's newer record the decisions of which this member has later versions. */
-  #withLocalDecisions(sent: WireRecord, local: LocalRecordState): WireRecord {
-    const own = this.#ownCopy(sent, local)
-    if (own === undefined || !hasNewerDecision(own.decisions, sent.decisions)) return sent
-    if (!isNewerVersion(sent, local.record)) return sent
-    // Another holder of the address may keep the instance alive.
-    if (sent.stage === GONE) return { ...sent, decisions: own.decisions }
-    if (this.stale.isOld(local.name)) return sent
-    return mergeDecisions(sent, own, this.#deps.self.member)
-  }
-
-  /** Returns this member's copy of a record's instance, even if that copy has expired since. */
-  #ownCopy(
-    sent: WireRecord,
-    { name, record, instance }: LocalRecordState,
-  ): DecidedInstance | undefined {
-    if (instance !== undefined)
-      return record?.decisions && { instance, decisions: record.decisions }
-    const expired = this.#expired.get(name)
-    return expired && (expired.isDeregistered ?? sent.at <= expired.at) ? expired : undefined
-  }
-
-  /**
-   * Takes the later decisions from a live update that is otherwise discarded. A snapshot may be
-   * arbitrarily old, so its sender does the merging when it receives this member's record.
-   */
-  #adoptDecisions(
-    sent: WireRecord,
-    local: LocalRecordState,
-    context: MergeContext,
-  ): MergeResult | undefined {
-    const { record, key } = local
-    if (!context.isLive || sent.stage === GONE || record === undefined || record.stage === GONE)
-      return undefined
-    if (!hasNewerDecision(sent.decisions, record.decisions)) return undefined
-    const own = this.recordOf(record)
-    if (own === undefined) return undefined
-    const donor = { instance: readInstanceRecord(key, sent.value), decisions: sent.decisions }
-    const merged = mergeDecisions(own, donor, context.self.member)
-    return { ...mergeRecord(merged, local, { ...context, isLive: false }), send: 'record' }
+  /** Adds to a peer's newer record the decisions that this member has in a later version. */
+  #withLocalDecisions(sent: WireRecord, { name, record, instance }: LocalRecordState): WireRecord {
+    const isLater = highestVersion(record?.decisions) > highestVersion(sent.decisions)
+    if (!isLater || instance === undefined || sent.stage === GONE) return sent
+    if (!isNewerVersion(sent, record) || this.stale.isOld(name)) return sent
+    const value = withDecisionsOf(sent.value, instance)
+    // The lowest possible version lets the client's next request still replace the record.
+    const version = { at: sent.at + 1, by: this.#deps.self.member }
+    return { ...sent, ...version, value, decisions: record?.decisions }
   }
 
   /**
@@ -572,29 +480,8 @@ export class DistroRecords {
   #putReceived(record: ReplicaRecord, previous: ReplicaRecord | undefined): void {
     // A merged record has a new version, which this member's next write must not use again.
     this.catchUp(record.at)
-    if (record.stage === GONE) this.#keepUndrains(previous, this.instanceOf(record))
     const displaced = this.#displacedBy(record.holder, previous)
     this.#put(displaced === undefined ? record : { ...record, displaced })
-  }
-
-  /**
-   * Remembers the drains and overrides that operators had ended on a deregistered instance. Its
-   * client may register again on a member that has missed both their end and the deregistration.
-   */
-  #keepUndrains(last: ReplicaRecord | undefined, instance: Instance | undefined): void {
-    if (last?.decisions === undefined || instance === undefined) return
-    const others = new Set(['all', 'metadata', ...changedDecisions(undefined, instance)])
-    const ended = Object.entries(last.decisions).filter(([name]) => !others.has(name))
-    if (ended.length === 0) return
-    const copy = { instance, decisions: Object.fromEntries(ended) }
-    const expiredAt = this.#deps.clock.now()
-    this.#expired.add(last.name, {
-      ...copy,
-      at: last.at,
-      isCertain: true,
-      isDeregistered: true,
-      expiredAt,
-    })
   }
 
   #advance(replica: ReplicaRecord, stage: RecordStage): void {
@@ -604,7 +491,6 @@ export class DistroRecords {
 
   #put(replica: ReplicaRecord): void {
     const { clock, copy } = this.#deps
-    this.#expired.onRecord(replica)
     const dropped = this.replicas.put(replica)
     if (dropped !== undefined) copy.put(recordVersionKey(dropped), undefined)
     const lastSeenAt = clock.wall() - (clock.now() - replica.lastSeenAt)

@@ -2,7 +2,7 @@ import {
   encodeVersions,
   readVersions,
   type DecisionVersions,
-} from '../../core/distro/decision-versions.ts'
+} from '../../core/distro/former-versions.ts'
 import { recordIdOf } from '../../core/distro/ids.ts'
 import { parseStage, type ConnectionOwner, type RecordVersion } from '../../core/distro/record.ts'
 import type { ReplicaRecord } from '../../core/distro/replicas.ts'

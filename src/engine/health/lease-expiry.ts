@@ -16,11 +16,12 @@ import {
   HeartbeatSources,
   type HeartbeatSource,
 } from '../../core/health/heartbeat-sources.ts'
-import type {
-  RegistryChange,
-  AppliedChange,
-  InstancePut,
-  PutReason,
+import {
+  RULE_REASONS,
+  type RegistryChange,
+  type AppliedChange,
+  type InstancePut,
+  type PutReason,
 } from '../../core/registry/changes.ts'
 import { connectionAddress, type InstanceKey, type ConnectionId } from '../../core/registry/ids.ts'
 import {
@@ -563,10 +564,7 @@ const NON_HEARTBEAT_REASONS: ReadonlySet<PutReason> = new Set([
   'silent',
   'checks_failed',
   'checks_passed',
-  'draining',
-  'drained',
-  'undrained',
-  'override_ended',
+  ...RULE_REASONS,
 ])
 
 /**

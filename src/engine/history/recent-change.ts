@@ -5,7 +5,7 @@ import type { NameStatus, StatusReason } from '../../core/routing/status-reasons
 import type { Grant } from '../auth/authorizer.ts'
 import type { BrowseChanges } from '../auth/actions.ts'
 import { instanceStateOf } from '../name-status/instance-state.ts'
-import { describeDrains } from '../../core/registry/drain-reasons.ts'
+import { describeDrains } from '../../core/registry/rules/apply-rules.ts'
 
 /** A change that is shown to users in the activity feed. */
 export interface RecentChange {
@@ -66,7 +66,8 @@ export function classifyChange(change: AppliedChange): ChangeType | undefined {
     default: {
       const { before, after, reason } = change
       // Restored state and the progress of a drain are not reported.
-      if (reason === 'restored' || reason === 'drained') return undefined
+      if (reason === 'restored' || reason === 'drained' || reason === 'rules_renewed')
+        return undefined
       if (reason === 'override_ended') return 'reverted'
       return before === undefined
         ? 'joined'
@@ -81,7 +82,8 @@ export function classifyChange(change: AppliedChange): ChangeType | undefined {
  */
 export function altersState(change: AppliedChange): boolean {
   if (change.kind !== 'instance_put' || change.reason === 'restored') return false
-  return change.reason === 'drained' || change.before?.failure !== change.after.failure
+  const isOfRules = change.reason === 'drained' || change.reason === 'rules_renewed'
+  return isOfRules || change.before?.failure !== change.after.failure
 }
 
 /** The reasons for a status that describe the checks themselves, and come without any change. */
@@ -107,7 +109,7 @@ function classifyUpdate(
 ): ChangeType | undefined {
   const from = describeDrains(before)
   const to = describeDrains(after)
-  if (from !== to || before.drain !== after.drain) {
+  if (from !== to) {
     if (to === '') return 'undrained'
     return from === '' ? 'draining' : 'changed'
   }

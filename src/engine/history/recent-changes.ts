@@ -2,7 +2,7 @@ import { CONFIG_PREFIX, configPath } from '../../core/config/keys.ts'
 import type { Config, ConfigRef } from '../../core/config/state.ts'
 import type { FieldEdit } from '../../core/history/change-types.ts'
 import { editsOf } from '../../core/history/field-edits.ts'
-import { REQUESTED_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
+import { RULE_REASONS, type AppliedChange } from '../../core/registry/changes.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { PrimaryChange } from '../../core/roles/primary-record.ts'
@@ -214,7 +214,8 @@ export class RecentChangeLog {
    */
   #authorOf(change: AppliedChange, instance: Instance | undefined): string | undefined {
     const { registry, durable } = this.#deps
-    const isDurable = instance?.kind !== 'ephemeral'
+    const isOfRules = change.kind === 'instance_put' && RULE_REASONS.has(change.reason)
+    const isDurable = instance?.kind !== 'ephemeral' && !isOfRules
     const by = authorOf(isDurable ? durable.contextFor(entryKeyOf(change)) : registry.writeContext)
     return instance !== undefined && isSameHost(by ?? '', instance.ip) ? undefined : by
   }
@@ -248,7 +249,7 @@ function instanceOf(change: Extract<AppliedChange, { readonly reason: string }>)
  */
 function bridgeOf(change: AppliedChange, { copiedFrom }: Instance): string | undefined {
   const isRequested =
-    (change.kind === 'instance_put' && REQUESTED_REASONS.has(change.reason)) ||
+    (change.kind === 'instance_put' && ['registered', 'updated'].includes(change.reason)) ||
     (change.kind === 'instance_removed' && change.reason === 'deregistered')
   return isRequested && copiedFrom !== undefined ? `bridge ${copiedFrom}` : undefined
 }

@@ -82,10 +82,8 @@ function describe(change: RegistryChange, registry: Registry): readonly AuditEve
   }
   if (change.kind === 'instance_removed')
     return [['instance_removed', `${service} ${addressOf(change.key)}`]]
-  const { after, reason } = change
+  const { after } = change
   const before = registry.find(ref, after.key)
-  // Drains have events of their own, which cover ephemeral instances too.
-  if (reason === 'draining' || reason === 'undrained') return []
   if (before !== undefined && isSameInstance(before, after)) return []
   const operation = before === undefined ? 'instance_added' : 'instance_changed'
   const { enabled, weight } = after

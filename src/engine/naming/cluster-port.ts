@@ -13,10 +13,6 @@ export interface NamingCluster {
    * locally. A peer may hold a different state.
    */
   rebroadcast(ref: ServiceRef, key: InstanceKey): void
-  /** Replicates an operator's decisions that change nothing on this member, which may be behind. */
-  repeatDecisions(ref: ServiceRef, key: InstanceKey, decided: readonly string[]): void
-  /** Returns the timestamp at which a decision itself was last made or ended, or 0 if unknown. */
-  decidedAt(ref: ServiceRef, key: InstanceKey, decision: string): number
   /**
    * Returns true if the instance was just deregistered. A heartbeat that arrives now was then
    * probably sent before the deregistration.

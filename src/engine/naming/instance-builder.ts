@@ -1,5 +1,4 @@
 import { millis } from '../../kernel/brand.ts'
-import { NO_END } from '../../core/registry/host-rules.ts'
 import { isSplitWeight } from '../../core/routing/routed-list.ts'
 import { tableFullError } from '../../core/dns/table/tlsf-allocator.ts'
 import { PENDING_HEALTH, preservedHealth } from '../../core/health/health-precedence.ts'
@@ -13,27 +12,26 @@ import {
 } from '../../core/registry/instance.ts'
 import { checkImport, digestInstance, isEditedInstance } from '../../core/registry/import-marks.ts'
 import type { ImportMode } from '../../core/registry/import-mode.ts'
-import {
-  applyAddressOverride,
-  keepOverride,
-  withoutOverride,
-} from '../../core/registry/override.ts'
+import { keepOverride, withoutOverride } from '../../core/registry/override.ts'
+import { withoutDrains, withoutRules } from '../../core/registry/rules/apply-rules.ts'
+import { isOverride, type Rule } from '../../core/registry/rules/rule.ts'
 import type { RegistryService, ServiceRef } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { Drains } from '../drains/drains.ts'
 import type { NameCollisions } from './name-collisions.ts'
-import type { EngineClock, ExpiryClock, Telemetry } from '../ports.ts'
+import type { EngineClock, Telemetry } from '../ports.ts'
 import { checkStepQuota, type NamingLimits } from './quota.ts'
-import { drainsOf, withoutDrains } from '../../core/registry/drain-marks.ts'
-import type { HostRules } from '../drains/host-rules.ts'
+import type { NamingRules } from './rules-port.ts'
 
 /**
  * The instance fields supplied by a registration or full heartbeat. The server derives the rest.
  */
-export type InstanceSpec = Omit<Instance, 'key' | 'since' | 'drain' | 'drains'>
+export type InstanceSpec = Omit<
+  Instance,
+  'key' | 'since' | 'drain' | 'ruled' | 'former' | 'registeredAt'
+>
 
 export interface RegistrationOptions {
   /** Refuses the registration by throwing. */
@@ -85,16 +83,16 @@ interface PriorState {
 }
 
 interface BuilderPorts {
-  readonly hostRules: Pick<HostRules, 'find'>
+  /** See `FormerForms.inherit`. */
+  readonly inheritFormer: (ref: ServiceRef, added: OwnInstance) => OwnInstance
   /** Rejects changes that an older cluster member would ignore. Undefined if there are no peers. */
   readonly featureGate: { check(changes: ApplyResult['applied']): void } | undefined
   readonly clock: Pick<EngineClock, 'wall'>
-  readonly expiryClock: ExpiryClock
   readonly telemetry: Pick<Telemetry, 'count'>
 }
 
-/** An instance's own values and drains, without the fields that the server maintains. */
-type InstanceDraft = Omit<OwnInstance, 'since' | 'drain'>
+/** An instance's own values, without the fields that the server maintains. */
+type InstanceDraft = Omit<OwnInstance, 'since' | 'drain' | 'ruled'> & { readonly ruled?: null }
 
 const CLEARED_FIELDS = {
   closedConnection: undefined,
@@ -126,7 +124,9 @@ const INSTANCE_SHAPE = {
   times: undefined,
   since: undefined,
   drain: undefined,
-  drains: undefined,
+  registeredAt: undefined,
+  ruled: undefined,
+  former: undefined,
   connection: undefined,
   closedConnection: undefined,
   unheardConnection: undefined,
@@ -144,30 +144,28 @@ const INSTANCE_SHAPE = {
 /** Builds the stored instance for a registration or update, and checks it against the limits. */
 export class InstanceBuilder {
   readonly #registry: Registry
-  readonly #drains: Drains
+  readonly #rules: NamingRules
   readonly #clock: Pick<EngineClock, 'wall'>
-  readonly #expiryClock: ExpiryClock
   readonly #telemetry: Pick<Telemetry, 'count'>
   readonly #limits: NamingLimits
   readonly #collisions: NameCollisions
-  readonly #hostRules: BuilderPorts['hostRules']
+  readonly #inheritFormer: BuilderPorts['inheritFormer']
   readonly #featureGate: BuilderPorts['featureGate']
 
   constructor(
     registry: Registry,
-    drains: Drains,
-    { clock, expiryClock, telemetry, featureGate, hostRules }: BuilderPorts,
+    rules: NamingRules,
+    { clock, telemetry, featureGate, inheritFormer }: BuilderPorts,
     limits: NamingLimits,
     collisions: NameCollisions,
   ) {
     this.#registry = registry
-    this.#drains = drains
+    this.#rules = rules
     this.#clock = clock
-    this.#expiryClock = expiryClock
     this.#telemetry = telemetry
     this.#limits = limits
     this.#collisions = collisions
-    this.#hostRules = hostRules
+    this.#inheritFormer = inheritFormer
     this.#featureGate = featureGate
   }
 
@@ -185,23 +183,13 @@ export class InstanceBuilder {
     const ownsName = before !== undefined && before.yields === undefined
     if (ownsName) return this.fromRegistration(ref, before, spec, connection)
     const yields = this.#collisions.mustYield(grant)
-    const draft = before === undefined ? this.#applyAddressOverrides(service, spec) : spec
-    return this.fromRegistration(ref, before, { ...draft, yields }, connection)
-  }
-
-  /** Applies the overrides that operators have set for the address of a new ephemeral instance. */
-  #applyAddressOverrides(service: RegistryService | undefined, spec: InstanceSpec): InstanceSpec {
-    const rules = service?.settings.overrides
-    if (rules === undefined || spec.kind !== 'ephemeral') return spec
-    const key = keyOfSpec(spec)
-    const now = this.#expiryClock.now(rules.find((rule) => rule.key === key)?.at)
-    return applyAddressOverride(rules, key, spec, now)
+    return this.fromRegistration(ref, before, { ...spec, yields }, connection)
   }
 
   /**
-   * Builds an instance from a registration. Fields that the registration omits are cleared. Four
-   * things carry over from `before`: health set by checks or operators, overrides, drains, and
-   * fields written by a newer Cairn version.
+   * Builds an instance from a registration. Fields that the registration omits are cleared. Three
+   * things carry over from `before`: health set by checks or operators, an update through Nacos'
+   * API, and fields written by a newer Cairn version.
    */
   fromRegistration(
     ref: ServiceRef,
@@ -209,7 +197,7 @@ export class InstanceBuilder {
     spec: InstanceSpec,
     connection: ConnectionId | undefined,
   ): Instance {
-    const own = before && withoutDrains(before)
+    const own = before && withoutRules(before)
     const overridden = own === undefined ? spec : keepOverride(own, spec)
     const draft = {
       ...CLEARED_FIELDS,
@@ -218,13 +206,12 @@ export class InstanceBuilder {
       ...(before === undefined && startsPending(spec) ? PENDING_HEALTH : preservedHealth(before)),
       key: before?.key ?? keyOfSpec(spec),
       connection,
-      drains: own?.drains ?? null,
     }
     if (spec.kind === 'ephemeral' && !spec.healthy) draft.healthy = false
     // Indexes refer to the old strings, and a new equal map would make the old one garbage.
     if (before !== undefined) draft.ip = before.ip
-    if (before !== undefined && isSameMetadata(before.metadata, draft.metadata)) {
-      draft.metadata = before.metadata
+    if (own !== undefined && isSameMetadata(own.metadata, draft.metadata)) {
+      draft.metadata = own.metadata
     }
     return this.build(ref, before, draft)
   }
@@ -235,44 +222,40 @@ export class InstanceBuilder {
    */
   fromImport(ref: ServiceRef, before: Instance | undefined, spec: InstanceSpec): Instance {
     const yields = this.#collisions.hasOtherOwner(ref)
-    const drains = (before && drainsOf(before)) ?? null
-    return this.build(ref, before, {
-      ...CLEARED_FIELDS,
-      ...spec,
-      yields,
-      drains,
-      key: keyOfSpec(spec),
-    })
+    const draft = { ...CLEARED_FIELDS, ...spec, yields, key: keyOfSpec(spec) }
+    return this.build(ref, before, draft)
   }
 
-  /** Applies the drains of `draft`, whose metadata may start or end one, and sets `since`. */
-  build(ref: ServiceRef, before: Instance | undefined, draft: InstanceDraft): Instance {
+  /**
+   * Returns the instance that readers will see, with its rules and with `since`. `ended` are the
+   * rules that end with this write.
+   */
+  build(
+    ref: ServiceRef,
+    before: Instance | undefined,
+    draft: InstanceDraft,
+    ended: readonly Rule[] = [],
+  ): Instance {
     const wall = this.#clock.wall()
     if (before === undefined) {
-      const added = { ...INSTANCE_SHAPE, ...draft, drain: undefined, since: wall }
+      const added = { ...INSTANCE_SHAPE, ...draft, registeredAt: wall, since: wall, ruled: null }
       // A registration can replace an imported instance.
-      return this.inheritDrains(ref, added, this.#registry.find(ref, draft.key))
+      return this.inherit(ref, added, this.#registry.find(ref, draft.key))
     }
     const { drain, since } = before
-    const after = this.#drains.derive(ref, { ...before, ...draft, drain, since })
+    const former = ended.length === 0 ? before.former : withoutEnded(before.former, ended)
+    const own = { ...before, ...draft, drain, since, former, ruled: null }
+    const after = this.#rules.apply(ref, own, ended)
     return hasSameStatus(before, after) ? after : { ...after, since: wall }
   }
 
-  /** Gives a new instance the drains of the one that it replaces, and that of its host's rule. */
-  inheritDrains(ref: ServiceRef, added: OwnInstance, previous?: Instance): Instance {
-    const rule = this.#hostRules.find(ref, added)
-    let drains = (previous && drainsOf(previous)) ?? added.drains
-    if (rule !== undefined && drains?.host === undefined) {
-      const until = rule.isLasting ? NO_END : rule.until
-      drains = { ...drains, by: rule.by, at: rule.at, host: { until } }
-    }
-    return this.#drains.derive(ref, { ...added, drain: previous?.drain ?? added.drain, drains })
-  }
-
-  /** Returns an instance whose overridden values have become its registered ones. */
-  forgetOverride(ref: ServiceRef, before: Instance): Instance {
-    if (before.override === undefined) return before
-    return this.build(ref, before, { ...withoutDrains(before), override: undefined })
+  /** Returns a new instance that readers will see. It stays drained if `previous` was. */
+  inherit(ref: ServiceRef, added: OwnInstance, previous?: Instance): Instance {
+    const { registeredAt, drain, former } = previous ?? added
+    const own = previous
+      ? { ...added, registeredAt, drain, former: withoutEnded(former, former?.filter(isOverride)) }
+      : added
+    return this.#rules.apply(ref, this.#inheritFormer(ref, own))
   }
 
   /**
@@ -292,4 +275,12 @@ export class InstanceBuilder {
       throw error
     }
   }
+}
+
+function withoutEnded(
+  rules: readonly Rule[] = [],
+  ended: readonly Rule[] = [],
+): readonly Rule[] | undefined {
+  const kept = rules.filter((rule) => !ended.includes(rule))
+  return kept.length === 0 ? undefined : kept
 }

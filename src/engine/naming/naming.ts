@@ -1,15 +1,14 @@
 import { ServiceAdmin } from './service-admin.ts'
-import { ignore } from '../../kernel/errors.ts'
 import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.ts'
 import { targetsEphemeral } from '../../core/nacos/find-instance.ts'
 import type { InstanceAddress } from '../../core/nacos/parse-instance.ts'
 import { removal, type RegistryChange, type PutReason } from '../../core/registry/changes.ts'
 import { splitInstanceKey, type InstanceKey, type InstanceKind } from '../../core/registry/ids.ts'
 import {
+  DRAIN_KEY,
   isClosed,
   isSameInstance,
   leaseKindOf,
-  type Drain,
   type Instance,
   type InstancePatch,
   type OwnInstance,
@@ -28,7 +27,6 @@ import type { ReadService, ReadServices, WriteService } from '../auth/actions.ts
 import type { Millis } from '../../kernel/brand.ts'
 import type { ClientConnections } from './connections.ts'
 import type { HttpRegistrations } from './http-registrations.ts'
-import type { Drains } from '../drains/drains.ts'
 import { authorOf, type MaybePromise } from '../store/store-client.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import {
@@ -41,19 +39,25 @@ import {
 import type { EngineClock } from '../ports.ts'
 import type { NameCollisions } from './name-collisions.ts'
 import type { NamingCluster } from './cluster-port.ts'
-import { applyInstancePatch, type WeightChange } from './patches.ts'
+import { applyInstancePatch } from './patches.ts'
 import {
   partialUpdateError,
   unlessImported,
-  weightConflictError,
   removableOrThrow,
   tooManyChangesError,
   type ImportStatus,
 } from './write-errors.ts'
 import { instanceRecordKey } from '../../core/registry/storage-format.ts'
-import { withoutDrains } from '../../core/registry/drain-marks.ts'
-import { describeDrains, type DrainRequest } from '../../core/registry/drain-reasons.ts'
-import { drainDecisions, patchDecisions } from '../../core/registry/decisions.ts'
+import { overriddenValues, remainingOverride } from '../../core/registry/override.ts'
+import {
+  overridesOf,
+  requestsDrain,
+  splitWrite,
+  withoutDrains,
+  withoutRules,
+} from '../../core/registry/rules/apply-rules.ts'
+import { isOffline, type Rule } from '../../core/registry/rules/rule.ts'
+import type { NamingRules } from './rules-port.ts'
 import { writeAudited, type AuditedWriteDeps, type NamingDecision } from './audited-write.ts'
 
 /** The result of a heartbeat, as returned to the client. */
@@ -66,7 +70,7 @@ type RegistrationOutcome = 'registered' | 'updated' | 'unchanged'
 export interface NamingDeps extends AuditedWriteDeps {
   readonly clock: Pick<EngineClock, 'wall'>
   readonly health: LeaseExpiry
-  readonly drains: Drains
+  readonly rules: NamingRules
   readonly builder: InstanceBuilder
   readonly collisions: NameCollisions
   readonly connections: ClientConnections
@@ -184,23 +188,24 @@ export class Naming {
         options.check?.(before !== undefined)
         if (before === undefined && options.importMode !== undefined)
           checkImport(options.importMode, this.#deps.deletionMarks.has(instanceRecordKey(ref, key)))
-        const prior = keepsOverride
-          ? before
-          : before && this.#deps.builder.forgetOverride(ref, before)
+        const ended = keepsOverride || !before ? [] : overridesOf(before).filter(endsWithValues)
+        const prior = keepsOverride ? before : before && this.#withoutOverrides(ref, before, ended)
         const draft = withHome(spec, before, options)
-        const after =
+        const built =
           this.#deps.http.outranked(ref, before, spec) ??
           this.#deps.builder.register(grant, { service, before: prior }, draft)
-        if (before !== undefined && isSameInstance(before, after)) return this.#touch(grant, before)
+        if (before !== undefined && ended.length === 0 && isSameInstance(before, built))
+          return this.#touch(grant, before)
         const outcome = before ? 'updated' : 'registered'
-        return put(ref, after, outcome, outcome)
+        return { ...put(ref, built, outcome, outcome), entries: this.#entriesWithout(ended) }
       })
     return isUsable(spec) ? register() : this.#deps.http.afterHandover(grant, key, register)
   }
 
-  /** Returns a new instance as its registration would store it on a drained host. */
-  withHostRule(grant: Grant<ReadService>, added: Instance): Instance {
-    return this.#deps.builder.inheritDrains(grant.action.service, withoutDrains(added))
+  /** Returns a new instance with the rules that would cover it. */
+  withRules(grant: Grant<ReadService>, added: Instance): Instance {
+    const own = { ...withoutRules(added), registeredAt: Number.POSITIVE_INFINITY }
+    return this.#deps.builder.inherit(grant.action.service, own)
   }
 
   /** Throws if registering an instance now would exceed a limit. Changes nothing. */
@@ -258,43 +263,20 @@ export class Naming {
   }
 
   /**
-   * Sets the weights of several instances. Throws `conflict` and changes nothing if any current
-   * weight differs from the expected one.
-   */
-  setWeights(grant: Grant<WriteService>, changes: readonly WeightChange[]): MaybePromise<unknown> {
-    const weights = new Map(changes.map(({ key, to }) => [key, to]))
-    const makePatch = ({ key, weight }: OwnInstance): InstancePatch => ({
-      weight: weights.get(key) ?? weight,
-    })
-    return this.patchMany(grant, [...weights.keys()], makePatch, () => {
-      for (const { key, from } of changes) {
-        if (this.#find(grant.action.service, key)?.weight !== from) throw weightConflictError(key)
-      }
-    })
-  }
-
-  /**
    * Updates the existing instances among `keys` and returns them. Ephemeral instances change in one
-   * atomic step and persistent instances in another. Nothing changes if `check` throws.
+   * atomic step and persistent instances in another. `makePatch` receives the values in effect.
    */
   patchMany(
     grant: Grant<WriteService>,
     keys: readonly InstanceKey[],
-    makePatch: (before: OwnInstance) => InstancePatch,
-    check?: () => void,
+    makePatch: (before: Instance) => InstancePatch,
   ): MaybePromise<readonly Instance[]> {
     if (keys.length > CHANGES_PER_WRITE_MAX) throw tooManyChangesError(keys.length)
     const ofKind = (kind: InstanceKind): readonly InstanceKey[] => {
       return keys.filter((key) => splitInstanceKey(key).kind === kind)
     }
-    const change = (
-      batch: readonly InstanceKey[],
-      precondition = check,
-    ): MaybePromise<readonly Instance[]> =>
-      this.#patchBatch(grant, batch, makePatch, (existing) => {
-        precondition?.()
-        return existing
-      })
+    const change = (batch: readonly InstanceKey[]): MaybePromise<readonly Instance[]> =>
+      this.#patchBatch(grant, batch, makePatch, (existing) => existing)
     const persistent = ofKind('persistent')
     const ephemeral = ofKind('ephemeral')
     if (persistent.length === 0 || ephemeral.length === 0) return change(keys)
@@ -302,7 +284,7 @@ export class Naming {
     return (async () => {
       const changed = await change(persistent)
       if (grant.isStale) throw partialUpdateError()
-      return [...changed, ...(await change(ephemeral, ignore))]
+      return [...changed, ...(await change(ephemeral))]
     })()
   }
 
@@ -346,48 +328,19 @@ export class Naming {
     })
   }
 
-  /**
-   * Starts draining an instance: DNS lowers its TTL, then stops returning it. Idempotent. Returns
-   * the drain schedule, or undefined if the instance does not exist. A drain with an `owner` label
-   * never replaces another drain, and a drain without a label replaces any other.
-   */
-  drain(
-    grant: Grant<WriteService>,
-    key: InstanceKey,
-    request: DrainRequest = {},
-  ): MaybePromise<Drain | undefined> {
-    const ref = grant.action.service
-    return this.#decide(grant, splitInstanceKey(key).kind, () => {
-      const before = this.#find(ref, key)
-      if (before === undefined) return { outcome: undefined }
-      const after = this.#deps.drains.begin(ref, before, request, authorOf(grant) ?? '')
-      const decided = drainDecisions(request)
-      if (after !== before) return put(ref, after, 'draining', after.drain, decided)
-      this.#deps.cluster?.repeatDecisions(ref, key, decided)
-      return { outcome: after.drain }
+  /** Removes the metadata that asks for a drain. Returns false if the instance has none. */
+  async removeDrainKey(grant: Grant<WriteService>, key: InstanceKey): Promise<boolean> {
+    const instance = this.#find(grant.action.service, key)
+    if (instance === undefined || !requestsDrain(instance.metadata)) return false
+    // This is no update that outlasts a registration, so the client can drain its instance again.
+    await this.#edit(grant, [key], Boolean, (before) => {
+      const own = withoutRules(before)
+      const metadata = new Map(own.metadata.entries().filter(([name]) => name !== DRAIN_KEY))
+      const override = remainingOverride(own.override, overriddenValues(own), { ...own, metadata })
+      const ended = overridesOf(before).filter(({ effect }) => effect === `metadata.${DRAIN_KEY}`)
+      return { after: { ...own, metadata, override }, ended }
     })
-  }
-
-  /**
-   * Cancels an instance's drain, so that DNS returns the instance again. If `owner` is given, a
-   * drain without that label is `kept`.
-   */
-  undrain(
-    grant: Grant<WriteService>,
-    key: InstanceKey,
-    owner?: string,
-  ): MaybePromise<'undrained' | 'not_draining' | 'kept' | 'no_instance'> {
-    const ref = grant.action.service
-    return this.#decide(grant, splitInstanceKey(key).kind, () => {
-      const before = this.#find(ref, key)
-      if (before === undefined) return { outcome: 'no_instance' }
-      const after = this.#deps.drains.end(ref, before, owner)
-      const decided = drainDecisions({ owner, coversNacos: true })
-      const kept = describeDrains(after) ? 'kept' : undefined
-      if (after !== before) return put(ref, after, 'undrained', kept ?? 'undrained', decided)
-      this.#deps.cluster?.repeatDecisions(ref, key, decided)
-      return { outcome: kept ?? 'not_draining' }
-    })
+    return true
   }
 
   /**
@@ -397,30 +350,63 @@ export class Naming {
   #patchBatch<Outcome>(
     grant: Grant<WriteService>,
     keys: readonly InstanceKey[],
-    makePatch: (before: OwnInstance) => InstancePatch,
+    makePatch: (before: Instance) => InstancePatch,
     toOutcome: (existing: readonly Instance[]) => Outcome,
   ): MaybePromise<Outcome> {
     const ref = grant.action.service
-    const [first] = keys
-    const kind = first === undefined ? 'ephemeral' : splitInstanceKey(first).kind
     const setter = { by: authorOf(grant) ?? '', at: this.#deps.clock.wall() }
-    return this.#decide(grant, kind, () => {
-      const existing = keys.flatMap((key) => this.#find(ref, key) ?? [])
-      const changes = existing.map((before): RegistryChange => {
-        const own = withoutDrains(before)
-        const patch = makePatch(own)
-        const patched = applyInstancePatch(own, patch, setter)
-        // Without its connection, the instance relies on heartbeats, and this update is one. In a
-        // cluster, an unreachable peer may still hold the connection.
-        const isHeld = this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)
-        const detached = { connection: undefined, httpRegistration: undefined }
-        const fields = isHeld || isClosed(patched) ? patched : { ...patched, ...detached }
-        const after = this.#deps.builder.build(ref, before, fields)
-        const decided = patchDecisions(patch, before, after)
-        return { kind: 'instance_put', ref, after, reason: 'updated', decided }
-      })
-      return { changes, outcome: toOutcome(existing) }
+    return this.#edit(grant, keys, toOutcome, (before) => {
+      const seen = withoutDrains(before)
+      const patch = makePatch(seen)
+      const { values, replaced } = splitWrite(before, { ...seen, ...patch })
+      const patched = applyInstancePatch(withoutRules(before), { ...patch, ...values }, setter)
+      // Without its connection, the instance relies on heartbeats, and this update is one. In a
+      // cluster, an unreachable peer may still hold the connection.
+      const isHeld = this.#deps.cluster ?? this.#deps.connections.ownerOf(ref, before)
+      const detached = { connection: undefined, httpRegistration: undefined }
+      const after = isHeld || isClosed(patched) ? patched : { ...patched, ...detached }
+      return { after, ended: replaced }
     })
+  }
+
+  /** Changes the own values of instances of one kind, and ends the rules that those replace. */
+  #edit<Outcome>(
+    grant: Grant<WriteService>,
+    keys: readonly InstanceKey[],
+    toOutcome: (existing: readonly Instance[]) => Outcome,
+    edit: (before: Instance) => { readonly after: OwnInstance; readonly ended: readonly Rule[] },
+  ): MaybePromise<Outcome> {
+    const { builder, durable } = this.#deps
+    const ref = grant.action.service
+    const listExisting = (): readonly Instance[] =>
+      keys.flatMap((key) => this.#find(ref, key) ?? [])
+    const decide = (): NamingDecision<Outcome> => {
+      const existing = listExisting()
+      const edits = existing.map((before) => ({ before, ...edit(before) }))
+      const changes = edits.map(({ before, after: own, ended }): RegistryChange => {
+        const after = builder.build(ref, before, own, ended)
+        return { kind: 'instance_put', ref, after, reason: 'updated' }
+      })
+      const entries = this.#entriesWithout(edits.flatMap(({ ended }) => ended))
+      return { changes, entries, outcome: toOutcome(existing) }
+    }
+    const kind = keys[0] === undefined ? 'ephemeral' : splitInstanceKey(keys[0]).kind
+    const hasRules = kind === 'ephemeral' && listExisting().some(({ ruled }) => ruled)
+    if (!hasRules || decide().entries?.length === 0) return this.#decide(grant, kind, decide)
+    // Only an update that ends a rule needs the store. That write can fail, so it goes first.
+    const ending = durable.write(grant, () => ({ changes: decide().entries ?? [], outcome: true }))
+    return Promise.resolve(ending).then(() => this.#decide(grant, kind, decide))
+  }
+
+  /** Returns a persistent instance without what a new registration of it replaces. */
+  #withoutOverrides(ref: ServiceRef, before: Instance, ended: readonly Rule[]): Instance {
+    if (before.override === undefined) return before
+    const own = { ...withoutRules(before), override: undefined }
+    return this.#deps.builder.build(ref, before, own, ended)
+  }
+
+  #entriesWithout(ended: readonly Rule[]): readonly EntryChange[] {
+    return ended.length === 0 ? [] : this.#deps.rules.entriesWithout(ended)
   }
 
   #refuseBeat(grant: Grant<WriteService>, key: InstanceKey): void {
@@ -480,9 +466,13 @@ function put<Outcome>(
   after: Instance,
   reason: PutReason,
   outcome: Outcome,
-  decided?: readonly string[],
 ): NamingDecision<Outcome> {
-  return { changes: [{ kind: 'instance_put', ref, after, reason, decided }], outcome }
+  return { changes: [{ kind: 'instance_put', ref, after, reason }], outcome }
+}
+
+/** An instance that an operator has taken offline stays so, like a drained one. */
+function endsWithValues(override: Rule): boolean {
+  return override.isForAddress !== true && (override.isStopHook === true || !isOffline(override))
 }
 
 function isEphemeral(instance: Pick<Instance, 'kind'>): boolean {

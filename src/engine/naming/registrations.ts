@@ -28,7 +28,7 @@ interface Queue {
   readonly key: InstanceKey
   usable: WaitingRegistration | undefined
   unusable: WaitingRegistration | undefined
-  /** The instance as it was when it was last removed, with the operator's drain and override. */
+  /** The instance as it was when it was last removed, with any update through Nacos' API. */
   removed: Instance | undefined
 }
 

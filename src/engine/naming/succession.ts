@@ -1,5 +1,5 @@
 import type { InstancePut, RegistryChange } from '../../core/registry/changes.ts'
-import { withoutDrains } from '../../core/registry/drain-marks.ts'
+import { withoutRules } from '../../core/registry/rules/apply-rules.ts'
 import type { ConnectionId, InstanceKey } from '../../core/registry/ids.ts'
 import { leaseKindOf, type Instance, type Registration } from '../../core/registry/instance.ts'
 import {
@@ -86,7 +86,7 @@ export class Succession {
     const removed = registrations.removedAt(ref, key)
     const change = removed && this.#replace(ref, withHttpRegistration(removed, undefined), 'ended')
     if (change === undefined) return undefined
-    const after = this.#deps.builder.inheritDrains(ref, withoutDrains(change.after))
+    const after = this.#deps.builder.inherit(ref, withoutRules(change.after))
     return { ...change, after, reason: 'registered' }
   }
 

@@ -20,14 +20,14 @@ import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { listNamesAtRisk } from '../risks/names-at-risk.ts'
 import type { ServiceQueries } from './services.ts'
 import type { HostAddressJson } from '../../api/hosts.ts'
-import { findAddressOverride } from '../../core/registry/override.ts'
-import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
+import { isDisabledByDrain } from '../../core/registry/rules/apply-rules.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
-import { instanceRecordKey, readInstanceKey } from '../../core/registry/storage-format.ts'
-import { keptUntil } from '../../core/registry/kept-address.ts'
+import { readInstanceKey } from '../../core/registry/storage-format.ts'
 import type { Impact } from '../../core/risks/service-impact.ts'
-import { containsScope, type HostRule } from '../../core/registry/host-rules.ts'
-import type { HostRules } from '../drains/host-rules.ts'
+import { rememberedBy } from '../../core/registry/rules/host-drains.ts'
+import { isLastingHostRule, type HostRule } from '../../core/registry/rules/rule.ts'
+import { containsScope } from '../../core/registry/rules/scopes.ts'
+import type { Rules } from '../rules/rules.ts'
 import type { NameStatus } from '../../core/routing/status-reasons.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import { hasDrain } from '../../core/routing/instance-status.ts'
@@ -66,8 +66,6 @@ export interface HostInstanceView extends Impact<string> {
   readonly isLast: boolean
   /** True if the instance is drained, and a name of its service has no other to return. */
   readonly leavesNameDown: boolean
-  /** True if the host's drain also covers the next instance at this address. */
-  readonly isKept: boolean
 }
 
 interface HostView {
@@ -80,7 +78,7 @@ interface HostView {
 
 interface Deps {
   readonly answers: AnswerPolicy
-  readonly hostRules: HostRules
+  readonly rules: Pick<Rules, 'list'>
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly failures: Pick<InstanceFailures, 'find'>
   readonly nameStatuses: Pick<NameStatuses, 'statusesOf'>
@@ -122,9 +120,9 @@ export class HostQueries {
         hosts.set(ip, counts)
       }
     })
-    const { hostRules } = this.#deps
-    for (const ip of hostRules.hosts) {
-      if (!(ip.includes(host) || hosts.has(ip)) || hostRules.list(grant, ip).length === 0) continue
+    for (const { subject, rule } of this.#deps.rules.list(grant)) {
+      const ip = subject.host
+      if (!isLastingHostRule(rule) || !(ip.includes(host) || hosts.has(ip))) continue
       hosts.set(ip, { well: 0, unhealthy: 0, draining: 0, off: 0, ...hosts.get(ip), isKept: true })
     }
     const listed = (hosts.size > limit ? withDownFirst(hosts) : hosts.entries()).take(limit)
@@ -137,20 +135,20 @@ export class HostQueries {
     const isOnHost = (instance: Instance): boolean => canonicalHostOf(instance) === address
     const wall = this.#deps.clock.wall()
     const instances: HostInstanceView[] = []
-    const hostRules = this.#deps.hostRules.list(grant, address)
+    const hostRules = this.#deps.rules
+      .list(grant, address)
+      .map(({ rule }) => rule)
+      .filter(isLastingHostRule)
     const keptKeys = new Set(
-      hostRules.flatMap(({ addresses, scopes }) =>
-        addresses.filter((one) => containsScope(scopes, readInstanceKey(one).ref)),
+      hostRules.flatMap((rule) =>
+        rememberedBy(rule).filter((one) =>
+          containsScope(rule.host.scopes, readInstanceKey(one).ref),
+        ),
       ),
     )
     let count = 0
     await this.#visit(grant, (service) => {
       const { ref } = service
-      const rules = service.settings.overrides?.filter((rule) => (keptUntil(rule) ?? 0) > wall)
-      for (const { key } of rules ?? []) {
-        if (canonicalHost(splitInstanceKey(key).ip) === address)
-          keptKeys.add(instanceRecordKey(ref, key))
-      }
       if (!service.instances.list.some(isOnHost)) return
       const list = describedInstances(service)
       const local = list.filter(isOnHost)
@@ -165,8 +163,6 @@ export class HostQueries {
         const state = instanceStateOf(instance)
         const reason = stateReasonOf(instance, wall)
         const role = allRolesOf(service)?.get(instance.key)
-        const rule =
-          this.#deps.hostRules.find(ref, instance) ?? findAddressOverride(rules, instance.key)
         const isUnchecked = this.#deps.gaps.isUnchecked(ref, instance.key)
         const failure = this.#deps.failures.find(service, instance)
         const condition = { state, reason, failure, role, isUnchecked }
@@ -176,7 +172,6 @@ export class HostQueries {
           ...condition,
           isLast,
           leavesNameDown: hasNameDown && hasDrain(instance),
-          isKept: rule !== undefined,
           ...impact,
         })
       }

@@ -1,6 +1,6 @@
 import { DeletedNames } from './deleted-names.ts'
 import type { DescribedChange } from '../records/described-change.ts'
-import type { HostRuleWatch } from '../drains/host-rule-watch.ts'
+import type { RuleEnds } from '../rules/rule-ends.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import type { Audit } from '../auth/audit.ts'
 import type { DeniedHeartbeats } from '../auth/denied-heartbeats.ts'
@@ -43,7 +43,7 @@ import { HistoryWriter } from '../history/history-writer.ts'
 import { DnsBarrier } from '../naming/dns-barrier.ts'
 import { createRecordHistory } from '../history/record-history.ts'
 import { HostTraffic } from './host-traffic.ts'
-import type { HostRules } from '../drains/host-rules.ts'
+import type { Rules } from '../rules/rules.ts'
 import type { AnonymousAccess } from '../auth/anonymous-access.ts'
 import { Records, type RecordSettings } from '../records/records.ts'
 import { DEFAULT_POLICY, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
@@ -93,7 +93,7 @@ interface QuerySources {
   readonly registry: Registry
   readonly durable: StoreClient
   readonly stalls: StallDetector
-  readonly hostRules: HostRules
+  readonly rules: Rules
   readonly naming: Naming
   readonly connections: ClientConnections
   readonly subscriptions: ServiceSubscriptions
@@ -107,7 +107,7 @@ interface QuerySources {
   readonly audit: Audit
   readonly deletionMarks: DeletionMarks
   readonly guard: Guard
-  readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
+  readonly ruleEnds: Pick<RuleEnds, 'listNewcomers'>
   readonly anonymousAccess: AnonymousAccess
   /** Cluster services. Undefined in standalone mode. */
   readonly cluster: Cluster | undefined

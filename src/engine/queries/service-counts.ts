@@ -3,7 +3,7 @@ import type { BridgeName } from '../../core/registry/ids.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import { instanceStateOf } from '../name-status/instance-state.ts'
 import { allRolesOf } from '../../core/routing/imported-routes.ts'
-import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
+import { isDisabledByDrain } from '../../core/registry/rules/apply-rules.ts'
 
 /** How many instances of a service are in each state. */
 export interface InstanceStateCounts extends Readonly<Record<InstanceStateCode, number>> {

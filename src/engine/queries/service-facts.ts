@@ -1,4 +1,4 @@
-import type { HostRuleWatch } from '../drains/host-rule-watch.ts'
+import type { RuleEnds } from '../rules/rule-ends.ts'
 import type { FailedHost, MissedInstances, ServiceFacts } from '../../core/problems/facts.ts'
 import { waitedMsOf, type ProbeResult } from '../../core/health/check.ts'
 import { describeFailure, HOST_BLOCKED } from '../../core/registry/check-failures.ts'
@@ -37,7 +37,7 @@ interface Deps {
     RoleDriver,
     'services' | 'findObstacles' | 'findBrokenReplicas' | 'findUnknownSources' | 'findMissingWrites'
   >
-  readonly hostRuleWatch: Pick<HostRuleWatch, 'listNewcomers'>
+  readonly ruleEnds: Pick<RuleEnds, 'listNewcomers'>
   readonly probes: Pick<ProbeDriver, 'find' | 'gaps'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
 }
@@ -64,7 +64,7 @@ export class ServiceFactQueries {
     const gaps = this.#deps.probes.gaps.all
     return {
       failedHosts,
-      drainedNewcomers: this.#deps.hostRuleWatch.listNewcomers().slice(0, LISTED_MAX),
+      drainedNewcomers: this.#deps.ruleEnds.listNewcomers().slice(0, LISTED_MAX),
       unchecked: groupGaps(gaps.filter(({ kind }) => kind === 'unchecked')),
       unreached: groupGaps(gaps.filter(({ kind }) => kind === 'overruled' || kind === 'seconded')),
       busy: groupGaps(gaps.filter(({ kind }) => kind === 'busy')),

@@ -1,5 +1,5 @@
 import { hashLabel } from '../../core/dns/labels.ts'
-import { isDisabledByDrain } from '../../core/registry/drain-marks.ts'
+import { isDisabledByDrain } from '../../core/registry/rules/apply-rules.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
 import {
   createServiceFinder,

@@ -15,6 +15,8 @@ import {
 } from '../../core/registry/storage-format.ts'
 import { unreachable } from '../../kernel/assert.ts'
 import { hasSameStatus, type Instance } from '../../core/registry/instance.ts'
+import { withoutRules } from '../../core/registry/rules/apply-rules.ts'
+import { millis } from '../../kernel/brand.ts'
 import { DEFAULT_SETTINGS, findService } from '../../core/registry/state.ts'
 import { primaryRecordKey } from '../../core/roles/primary-record.ts'
 import type { Registry } from './registry.ts'
@@ -109,8 +111,14 @@ function instanceChange(
   const hasOtherMark = !isLive && (stored.down === 'operator') !== (before?.down === 'operator')
   const after = hasOtherMark ? stored : withCurrentHealth(stored, before)
   if (!isLive) return { kind: 'instance_put', ref, after, reason: 'restored' }
-  if (before && encodeInstanceRecord(before) === encodeInstanceRecord(after)) return undefined
+  if (before && describeOwnState(before) === describeOwnState(after)) return undefined
   return { kind: 'instance_put', ref, after, reason: before ? 'updated' : 'registered' }
+}
+
+/** Leaves out what each member derives from the rules. */
+function describeOwnState(instance: Instance): string {
+  const own = { ...withoutRules(instance), ruled: undefined, drain: undefined, since: millis(0) }
+  return encodeInstanceRecord(own)
 }
 
 /**

@@ -2,6 +2,7 @@ import {
   isReconnection,
   type RegistryChange,
   type AppliedChange,
+  type InstancePut,
 } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
@@ -36,6 +37,7 @@ export class Registry {
   readonly #roleListeners: RolesListener[] = []
   #snapshot: Snapshot = EMPTY_SNAPSHOT
   #context: WriteContext | undefined
+  #view = (change: InstancePut): InstancePut => change
 
   constructor(zones: ZonePublisher) {
     this.#zones = zones
@@ -63,6 +65,11 @@ export class Registry {
     return this.#zones.isFull
   }
 
+  /** Sets the function that applies the operators' rules to each instance that is committed. */
+  setView(view: (change: InstancePut) => InstancePut): void {
+    this.#view = view
+  }
+
   /**
    * Adds a listener for all changes except reconnections (`isReconnection`). Listeners are called
    * in registration order.
@@ -86,7 +93,8 @@ export class Registry {
     context?: WriteContext,
   ): void {
     if (changes.length === 0) return
-    const step = applyChanges(this.#snapshot, changes)
+    const seen = changes.map((one) => (one.kind === 'instance_put' ? this.#view(one) : one))
+    const step = applyChanges(this.#snapshot, seen)
     const { snapshot, applied } = step
     if (applied.length === 0) return
     check?.(step)

@@ -29,6 +29,7 @@ import type { EnginePorts } from '../ports.ts'
 import type { RecordStore } from '../records/record-store.ts'
 import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 import type { Registry } from '../registry/registry.ts'
+import type { Rules } from '../rules/rules.ts'
 import { ScanQueue } from '../time/scan-queue.ts'
 import type { LocalNames } from './local-names.ts'
 import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.ts'
@@ -42,6 +43,7 @@ interface Deps
   readonly registry: Pick<Registry, 'snapshot'>
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
+  readonly rules: Pick<Rules, 'listRemembered'>
   readonly localNames: LocalNames
   readonly clientKinds: readonly ClientKind[]
   readonly answers: AnswerPolicy
@@ -298,7 +300,12 @@ export class ChangeRisks {
     }
     const findUpstream: Comparison['findUpstream'] = (name) => facts.find(name)
     return {
-      ...(await reportRisks(this.#deps, grant, query, { ...found, subjectOf, findUpstream })),
+      ...(await reportRisks(this.#deps, grant, query, {
+        ...found,
+        subjectOf,
+        findUpstream,
+        listRemembered: (ref) => this.#deps.rules.listRemembered(ref),
+      })),
       uncheckedNames: facts.uncheckedCount,
       uncheckedZones: facts.unansweredZones.map(withoutDot),
     }

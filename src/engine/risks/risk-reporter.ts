@@ -9,7 +9,7 @@ import { formatCaller, type NameUse, type UsedName } from '../../core/dns/caller
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { NameViews } from '../../core/risks/compare-name.ts'
 import { findException, isDeletion, type GuardRequest } from '../../core/risks/exceptions.ts'
-import { findRiskFacts } from '../../core/risks/risk-facts.ts'
+import { findRiskFacts, type Place } from '../../core/risks/risk-facts.ts'
 import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -39,6 +39,8 @@ export interface FoundRisks extends NameViews {
   readonly risks: readonly Risk[]
   /** Returns the service or the record to which a name's lookups and permissions belong. */
   readonly subjectOf: (name: string) => UsedName
+  /** See `Rules.listRemembered`. */
+  readonly listRemembered: (ref: ServiceRef) => readonly Place[]
 }
 
 type Report = Omit<RiskReport, 'uncheckedNames' | 'uncheckedZones'>
@@ -158,7 +160,8 @@ class ReportBuilder {
   #isExcepted(risk: Risk): boolean {
     const { kind, isStrict } = this.#request
     if (isStrict) return false
-    return findException(risk.kind, kind, findRiskFacts(risk, kind, this.#found)) !== undefined
+    const facts = findRiskFacts(risk, kind, this.#found, this.#found.listRemembered)
+    return findException(risk.kind, kind, facts) !== undefined
   }
 }
 

@@ -294,6 +294,8 @@ export class HttpFixture implements AsyncDisposable {
       nameUses: this.member.nameUses,
       callerQueries: this.member.callerQueries,
       drains: this.member.drains,
+      rules: this.member.rules,
+      instanceDrains: this.member.instanceDrains,
       hostDrains: this.member.hostDrains,
       hostTraffic: this.member.hostTraffic,
       dnsBarrier: this.member.dnsBarrier,

@@ -24,6 +24,7 @@ import type { ApiRequest } from '../messages/request.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { readsOwnAccount } from '../auth-actions.ts'
 import { parseListLimit } from './limit-param.ts'
+import { isHostDrained } from '../../../core/registry/rules/apply-rules.ts'
 import { overrideToJson } from './override.ts'
 import { mayHaveDeniedHeartbeats, withDenialReasons } from './denied-heartbeats.ts'
 import { jsonReply, isoDateOrNull } from './json-replies.ts'
@@ -287,10 +288,13 @@ function createDetailsLookup(
       },
     ]),
   )
-  const overrideByKey = new Map(
+  const decisionsByKey = new Map(
     overridden.map((instance) => [
       addressKey(instance.ip, instance.port),
-      overrideToJson(instance),
+      {
+        override: overrideToJson(instance) ?? undefined,
+        isHostDrained: isHostDrained(instance) || undefined,
+      },
     ]),
   )
   const bridgeByKey = new Map(
@@ -299,7 +303,7 @@ function createDetailsLookup(
   return ({ host, port, cluster }) => {
     const key = addressKey(host, port)
     return {
-      override: overrideByKey.get(key) ?? undefined,
+      ...decisionsByKey.get(key),
       copiedFrom: bridgeByKey.get(key),
       ...conditionByKey.get(`${key} ${cluster}`),
     }
@@ -344,6 +348,7 @@ function createExpiryLookup(
 type InstanceDetails = Pick<
   ExplainedInstance,
   | 'override'
+  | 'isHostDrained'
   | 'copiedFrom'
   | 'cause'
   | 'role'

@@ -7,26 +7,29 @@ import {
 } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
-import { parseOwner } from '../../../core/registry/owners.ts'
 import type { AnyEndpoint } from '../endpoint.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { writesService } from '../auth-actions.ts'
 import {
+  listInstances,
   requireInstances,
   instanceNotFound,
   instanceAuditName,
   instanceIdentityToJson,
 } from './instance-params.ts'
 import { isoDate, jsonReply } from './json-replies.ts'
-import { hasSameDrains, type DrainRequest } from '../../../core/registry/drain-reasons.ts'
+import { DEFAULT_CLUSTER } from '../../../core/registry/ids.ts'
+import { withEndedRules } from '../../../core/registry/rules/apply-rules.ts'
+import { endsDrain, type UndrainRequest } from '../../../core/registry/rules/instance-drains.ts'
+import { HOST_LABEL, isOwnedBy, type Rule } from '../../../core/registry/rules/rule.ts'
+import type { DrainRequest, DrainTarget } from '../../../engine/rules/instance-drains.ts'
+import { invalid } from '../../../kernel/errors.ts'
+import { otherDrainsToJson, parseLabel, parseUndrainOptions } from './rules.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
 import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
-import { disable, undrain } from '../../../core/routing/impact.ts'
+import { disable } from '../../../core/routing/impact.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-
-/** The outcome to report for several instances at one address is the first that occurs. */
-const UNDRAIN_OUTCOMES = ['undrained', 'kept', 'not_draining'] as const
 
 /**
  * Returns the endpoints that start and cancel draining an instance, which takes it out of
@@ -37,6 +40,7 @@ export function drainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
 }
 
 type DrainParams = InstanceAddress & DrainRequest
+type UndrainParams = InstanceAddress & Omit<UndrainRequest, 'user'>
 
 function beginEndpoint(deps: HttpDeps): AnyEndpoint {
   const { naming, guardedChanges } = deps
@@ -54,7 +58,12 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
         requireInstances(service, address)
       const write = (own: Grant<WriteService>): Promise<DrainResponse> => drain(deps, own, address)
       if (needsReplacement) {
-        const outcome = await guardedChanges.drainIfReplaced(grant, address, select, write)
+        const outcome = await guardedChanges.drainIfReplaced(
+          grant,
+          { ...address, owner: address.label },
+          select,
+          write,
+        )
         if (typeof outcome !== 'string') return jsonReply(outcome)
         const identity = instanceIdentityToJson(address.ref, select(naming.find(grant))[0])
         return jsonReply({ ...identity, drain: 'kept', changed: false, replacement: outcome })
@@ -77,35 +86,24 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
 }
 
 async function drain(
-  { naming, audit, clock }: HttpDeps,
+  { naming, instanceDrains, audit, clock }: HttpDeps,
   grant: Grant<WriteService>,
   address: DrainParams,
 ): Promise<DrainResponse> {
-  const service = naming.find(grant)
-  const instances = requireInstances(service, address)
-  const inAllClusters = requireInstances(service, { ...address, cluster: undefined })
-  const isClusterOnly = inAllClusters.length > instances.length || undefined
-  const options = { owner: address.owner, isClusterOnly, coversNacos: address.coversNacos }
-  const drains: Drain[] = []
-  // The durable writes can fail, so they go first. Begun together, they share a transaction.
-  for (const kind of ['persistent', 'ephemeral']) {
-    const pending = instances
-      .filter((instance) => instance.kind === kind)
-      .map(async (instance) => {
-        const subject = instanceAuditName(address.ref, instance)
-        const begun = naming.drain(grant, instance.key, options)
-        return audit.log(grant, 'instance_drained', subject, begun)
-      })
-    drains.push(...(await Promise.all(pending)).filter((begun) => begun !== undefined))
-  }
-  const [last] = drains.toSorted((a, b) => b.clearAt - a.clearAt)
-  if (last === undefined) throw instanceNotFound(address)
+  const { ref, label, coversNacos } = address
+  const [first] = requireInstances(naming.find(grant), address)
+  const pending = instanceDrains.begin(grant, targetOf(address), { label, coversNacos })
+  const changed = await audit.log(grant, 'instance_drained', instanceAuditName(ref, first), pending)
+  // The instance may have left during the write. Its address is drained all the same.
+  const [last] = listInstances(naming.find(grant), address)
+    .flatMap((instance) => instance.drain ?? [])
+    .toSorted((a, b) => b.clearAt - a.clearAt)
   return {
-    ...instanceIdentityToJson(address.ref, instances[0]),
-    ...drainToJson(last),
-    clearInMs: Math.max(0, Math.ceil(last.clearAt - clock.wall())),
-    changed: haveChanged(instances, naming.find(grant)),
-    nacos: address.coversNacos,
+    ...instanceIdentityToJson(ref, first),
+    ...(last === undefined ? { drain: 'drained' } : drainToJson(last)),
+    clearInMs: Math.max(0, Math.ceil((last?.clearAt ?? 0) - clock.wall())),
+    changed,
+    nacos: coversNacos || undefined,
   }
 }
 
@@ -125,7 +123,8 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
   return guardedEndpoint(deps, {
     route: 'DELETE /instance/drain',
     parse: (http) => ({
-      ...parseDrainRequest(http.params),
+      ...parseInstanceAddress(http.params),
+      ...parseUndrainOptions(http.params),
       ...parseReadiness(http.params),
       begin: parseGuard(http),
     }),
@@ -139,9 +138,10 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
       const result = await deps.guardedChanges.editService(grant, request, {
         addresses: [address],
         intend(service) {
-          const instances = requireInstances(service, address)
-          const ending = new Set(instances.filter((it) => !isKept(it, address)))
-          return { edit: (one) => (ending.has(one) ? undrain(one, address.owner) : one) }
+          const instances = listInstances(service, address)
+          const isEnded = (rule: Rule): boolean =>
+            endsDrain(rule, targetOf(address), { ...address, user: grant.account })
+          return { edit: (one) => (instances.includes(one) ? withEndedRules(one, isEnded) : one) }
         },
         write: (own) => endDrain(deps, own, address),
       })
@@ -155,7 +155,7 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
 async function describeUnready(
   { naming, returnChecks }: HttpDeps,
   grant: Grant<WriteService>,
-  address: DrainParams,
+  address: InstanceAddress,
   heardWithinMs: number | undefined,
 ): Promise<DrainResponse | undefined> {
   const { ref } = address
@@ -170,46 +170,61 @@ async function describeUnready(
   return { ...instanceIdentityToJson(ref, instances[0]), drain: 'kept', changed: false, awaited }
 }
 
-/** The drain of one cluster ends only by a request that names the cluster or the drain's label. */
-function isKept({ drain: begun }: Instance, { cluster, owner }: DrainParams): boolean {
-  return (cluster ?? owner) === undefined && begun?.isClusterOnly === true
-}
-
 async function endDrain(
-  { naming, audit }: HttpDeps,
+  { naming, instanceDrains, hostDrains, audit }: HttpDeps,
   grant: Grant<WriteService>,
-  address: DrainParams,
+  address: UndrainParams,
 ): Promise<DrainResponse> {
-  const instances = requireInstances(naming.find(grant), address)
-  const kept = instances.filter((instance) => isKept(instance, address))
-  const outcomes = new Set<string>(kept.length > 0 ? ['kept'] : [])
-  for (const instance of instances) {
-    if (kept.includes(instance)) continue
-    const pending = naming.undrain(grant, instance.key, address.owner)
-    const subject = instanceAuditName(address.ref, instance)
-    outcomes.add(await audit.log(grant, 'instance_undrained', subject, pending))
+  const { ref, label, isForced } = address
+  const target = targetOf(address)
+  const instances = listInstances(naming.find(grant), address)
+  // A drain outlasts its instance, and can be ended without one.
+  const drains = instanceDrains.list(grant, target)
+  if (instances.length + drains.length === 0) throw instanceNotFound(address)
+  const location = instances[0] ?? { ...address, cluster: address.cluster ?? DEFAULT_CLUSTER }
+  const end = async (): Promise<boolean> => {
+    if (label !== HOST_LABEL) return instanceDrains.end(grant, target, { label, isForced })
+    let isChanged = false
+    for (const { key } of instances)
+      if ((await hostDrains.endAt(grant, key, { isForced })).isChanged) isChanged = true
+    return isChanged
   }
-  const outcome = UNDRAIN_OUTCOMES.find((each) => outcomes.has(each))
-  if (outcome === undefined) throw instanceNotFound(address)
+  const subject = instanceAuditName(ref, location)
+  const changed = await audit.log(grant, 'instance_undrained', subject, end())
+
+  const remaining = instanceDrains.list(grant, target)
+  const owner = { user: grant.account, label }
+  const others = remaining.filter((rule) => !isForced && !isOwnedBy(rule, owner))
+  const keptClusters = remaining.flatMap((rule) =>
+    others.includes(rule) ? [] : (rule.cluster ?? []),
+  )
+  const isKept =
+    others.length > 0 ||
+    (!changed && keptClusters.length > 0) ||
+    listInstances(naming.find(grant), address).some(
+      (one) => one.drain !== undefined && !keptClusters.includes(one.cluster),
+    )
+  const outcome = changed ? 'undrained' : 'not_draining'
   return {
-    ...instanceIdentityToJson(address.ref, instances[0]),
-    drain: outcome,
-    changed: haveChanged(instances, naming.find(grant)),
-    keptClusters: kept.length > 0 ? [...new Set(kept.map(({ cluster }) => cluster))] : undefined,
+    ...instanceIdentityToJson(ref, location),
+    drain: isKept ? 'kept' : outcome,
+    changed,
+    keptClusters: keptClusters.length > 0 ? [...new Set(keptClusters)] : undefined,
+    otherDrains: otherDrainsToJson(others),
   }
 }
 
-function haveChanged(before: readonly Instance[], service: RegistryService | undefined): boolean {
-  return before.some((one) => !hasSameDrains(one, service?.instances.get(one.key)))
+function targetOf({ ip, port, cluster, kind, isKindNamed }: InstanceAddress): DrainTarget {
+  return { ip, port, cluster, kind: isKindNamed ? kind : undefined }
 }
 
 function parseDrainRequest(params: RequestParams): DrainParams {
-  const owner = optionalParam(params, 'owner')
-  const coversNacos = booleanParam(params, 'nacos', true) || undefined
+  const label = parseLabel(params)
+  if (label === HOST_LABEL) throw invalid(`the label ${HOST_LABEL} is reserved: use a host drain`)
   return {
     ...parseInstanceAddress(params),
-    coversNacos,
-    owner: owner === '' ? undefined : parseOwner(owner),
+    coversNacos: booleanParam(params, 'nacos', true),
+    label,
   }
 }
 

@@ -1,4 +1,3 @@
-import { CairnError } from '../../../kernel/errors.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import type { WholeHostDrainResponse } from '../../../api/hosts.ts'
 import type { HttpDeps } from '../dependencies.ts'
@@ -12,8 +11,9 @@ import { parseInstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import { writesService } from '../auth-actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
-import type { HostDrainOutcome } from '../../../engine/drains/host-drains.ts'
+import type { HostDrainOutcome } from '../../../engine/rules/host-drains.ts'
 import { guardedEndpoint, guardToJson, parseGuard, parseGuardOptions } from './guard.ts'
+import { otherDrainsToJson, parseLabel, parseUndrainOptions } from './rules.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */
 export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -35,17 +35,18 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
       const isEphemeral = kind === 'ephemeral'
       return { namespace, group, name, ip, port, cluster, isEphemeral, changed, error: failure }
     })
-    const changed = outcome.isRuleChanged || outcome.instances.some((one) => one.changed)
-    const { isRuleChanged, mayBeKept } = outcome
+    const { isRuleChanged, remaining = [] } = outcome
+    const changed = isRuleChanged || outcome.instances.some((one) => one.changed)
     const awaited = outcome.awaited?.map(({ ref: { namespace, group, name }, reason }) => {
       return { namespace, group, name, reason }
     })
-    return { instances, changed, isRuleChanged, mayBeKept, awaited }
+    return { instances, changed, isRuleChanged, awaited, otherDrains: otherDrainsToJson(remaining) }
   }
   const begin = guardedEndpoint(deps, {
     route: 'POST /hosts/drain',
     parse: ({ params }) => ({
       host: parseHost(requiredParam(params, 'ip')),
+      label: parseLabel(params),
       keeps: booleanParam(params, 'keep', true),
       allowsEmpty: booleanParam(params, 'allowEmpty', false),
       options: parseGuardOptions(params),
@@ -53,10 +54,8 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: drainsHosts,
     async handle({ options, ...request }, grant) {
       const result = await guardedChanges.drainHost(grant, options, request)
-      const json = report(grant, request.host, 'drained', result.outcome)
-      if (result.outcome.ruleError !== undefined) throw withoutRuleError(result.outcome)
       return jsonReply({
-        ...json,
+        ...report(grant, request.host, 'drained', result.outcome),
         clearInMs: hostDrains.clearInMs(result.outcome.instances),
         ...guardToJson(deps, grant, result),
       })
@@ -66,6 +65,7 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     route: 'DELETE /hosts/drain',
     parse: (http) => ({
       host: parseHost(requiredParam(http.params, 'ip')),
+      ...parseUndrainOptions(http.params),
       ...parseReadiness(http.params),
       begin: parseGuard(http),
     }),
@@ -79,16 +79,6 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   return [begin, end, endAtInstanceEndpoint(deps)]
 }
 
-/** A client must not take a drain without its rule for complete, so the request fails. */
-function withoutRuleError({ instances }: HostDrainOutcome): CairnError {
-  const count = instances.filter(({ error }) => error === undefined).length
-  const message =
-    `drained ${count} of the host's ${instances.length} instances, but this will not outlast ` +
-    'a restart of their applications, because the server cannot reach a quorum; ' +
-    'drain the host again when the quorum is back'
-  return new CairnError('unavailable', message)
-}
-
 function drainsHosts(): DrainHosts {
   return { action: 'drain_hosts' }
 }
@@ -97,23 +87,23 @@ function drainsHosts(): DrainHosts {
 function endAtInstanceEndpoint({ naming, hostDrains, audit }: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'DELETE /host/drain',
-    parse: ({ params }) => parseInstanceAddress(params),
+    parse: ({ params }) => ({ ...parseInstanceAddress(params), ...parseUndrainOptions(params) }),
     access: writesService,
-    async handle(address, grant) {
-      // A lagging member would miss the rule of `--keep`. Other drains also end without a quorum.
-      const [sync] = await Promise.allSettled([naming.afterSync(grant, () => undefined)])
-      return await naming.withTargets(grant, [address], async (service) => {
-        const { ref, kind, ip, port } = address
-        const cluster = resolveCluster(service, address)
-        const key =
-          findInstance(service, address, cluster)?.key ?? instanceKey(kind, ip, port, cluster)
-        const subject = instanceAuditName(ref, { ip, port, cluster })
-        const wasKept = sync.status === 'fulfilled' && (await hostDrains.releaseAt(grant, key))
-        const pending = hostDrains.endAt(grant, key)
-        const changed = (await audit.log(grant, 'instance_undrained', subject, pending)) || wasKept
-        const mayBeKept = sync.status === 'rejected' || hostDrains.isKept(grant, key) || undefined
-        return jsonReply({ changed, mayBeKept })
-      })
+    async handle({ label, isForced, ...address }, grant) {
+      const { ref, kind, ip, port } = address
+      const service = await naming.afterSync(grant, (synced) => synced)
+      const cluster = resolveCluster(service, address)
+      const key =
+        findInstance(service, address, cluster)?.key ?? instanceKey(kind, ip, port, cluster)
+      const subject = instanceAuditName(ref, { ip, port, cluster })
+      const pending = hostDrains.endAt(grant, key, { label, isForced })
+      const { isChanged, remaining } = await audit.log(
+        grant,
+        'instance_undrained',
+        subject,
+        pending,
+      )
+      return jsonReply({ changed: isChanged, otherDrains: otherDrainsToJson(remaining) })
     },
   })
 }

@@ -6,14 +6,20 @@ import { listsNamespaces } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { instanceDrainToJson } from './drain.ts'
-import { listReply, stringifyRows, isoDate, jsonReply, withIsoSince } from './json-replies.ts'
+import { listReply, stringifyRows, jsonReply, withIsoSince } from './json-replies.ts'
 import { parseListLimit } from './limit-param.ts'
-import { HOST_MARK, isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
+import {
+  isDisabledByDrain,
+  isHostDrained,
+  rulesOf,
+} from '../../../core/registry/rules/apply-rules.ts'
 import { hostDrainEndpoints } from './host-drain.ts'
-import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
-import { NO_END, type HostRule } from '../../../core/registry/host-rules.ts'
+import { isOffline, vacancyEndOf, type HostRule } from '../../../core/registry/rules/rule.ts'
+import { rulesEndpoint } from './rules.ts'
 import { impactToJson } from './impact.ts'
 import { exactly } from './exact-fields.ts'
+
+const NO_END = '9999-01-01T00:00:00.000Z'
 
 /** Returns the endpoints that list the hosts, and the instances on one host. */
 export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
@@ -54,21 +60,35 @@ export function hostEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: listsNamespaces,
     handle: async (ip, grant) => jsonReply(await deps.hostTraffic.read(grant, ip)),
   })
-  return [list, get, traffic, ...hostDrainEndpoints(deps)]
+  return [list, get, traffic, rulesEndpoint(deps), ...hostDrainEndpoints(deps)]
 }
 
-function ruleToJson({ by, until, scopes }: HostRule): HostRuleJson {
-  const services = scopes.map(({ namespace, group, name }) => ({ namespace, group, name }))
-  return { by, until: isoDate(until), hasNoEnd: until === NO_END || undefined, services }
+function ruleToJson(rule: HostRule): HostRuleJson {
+  const services = rule.host.scopes.map(({ namespace, group, name }) => ({
+    namespace,
+    group,
+    name,
+  }))
+  const end = rule.until ?? vacancyEndOf(rule)
+  const until = end === undefined ? NO_END : new Date(end).toISOString()
+  return {
+    by: rule.by,
+    owner: rule.label,
+    until,
+    hasNoEnd: end === undefined || undefined,
+    services,
+  }
 }
 
 function instanceToJson(
-  { ref, instance, reason, failure, isKept, ...status }: HostInstanceView,
+  { ref, instance, reason, failure, ...status }: HostInstanceView,
   zone: string,
 ): HostInstanceJson {
   const { namespace, group, name } = ref
-  const { ip, port, cluster, kind, drain, copiedFrom, override } = instance
-  const isKeptOffline = (isKept || override?.scope === 'address') && reason === 'switched_off'
+  const { ip, port, cluster, kind, drain, copiedFrom } = instance
+  const isKeptOffline = rulesOf(instance).some(
+    (rule) => rule.upTo === undefined && (rule.effect === 'out' || isOffline(rule)),
+  )
   return exactly({
     namespace,
     group,
@@ -81,7 +101,7 @@ function instanceToJson(
     ...status,
     ...impactToJson(status, zone),
     isKeptOffline: isKeptOffline || undefined,
-    hasHostDrainKey: isHostDrained(instance) || instance.metadata.has(HOST_MARK) || undefined,
+    hasHostDrainKey: isHostDrained(instance) || undefined,
     isUnchecked: status.isUnchecked || undefined,
     isDrained: isDisabledByDrain(instance) || undefined,
     leavesNameDown: status.leavesNameDown || undefined,

@@ -11,11 +11,11 @@ import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-me
 import { parseServiceRef } from '../../../core/nacos/parse-service.ts'
 import { type Instance, NO_METADATA } from '../../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../../core/registry/instances.ts'
-import { withoutOverride } from '../../../core/registry/override.ts'
 import {
   type IntendedChange,
   applyIntent,
   disable,
+  reset,
   undrain,
   withValues,
 } from '../../../core/routing/impact.ts'
@@ -30,7 +30,7 @@ import { jsonReply } from './json-replies.ts'
 import { parseDecision } from './canary.ts'
 import { risksToJson } from './risk-replies.ts'
 import { instanceKey, parseHost } from '../../../core/registry/ids.ts'
-import { HOST_MARK } from '../../../core/registry/drain-marks.ts'
+import { HOST_LABEL } from '../../../core/registry/rules/rule.ts'
 import { parseTenant } from '../../../core/nacos/parse-config.ts'
 import { emptyService } from '../../../core/registry/state.ts'
 import { parseCheckEdit } from './health-checks.ts'
@@ -61,7 +61,7 @@ export function impactEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
         ...options,
         kind: isUndrain ? 'way_out' : 'drain_host',
       })
-      const edit = isUndrain ? (one: Instance) => undrain(one, HOST_MARK) : disable
+      const edit = isUndrain ? (one: Instance) => undrain(one, HOST_LABEL) : disable
       return jsonReply(risksToJson(await deps.changeRisks.ofHost(grant, query, ip, edit)))
     },
   })
@@ -103,7 +103,7 @@ function serviceImpactEndpoint(deps: HttpDeps): AnyEndpoint {
     },
     access: readsService,
     async handle({ ref, isRemoval, options, ...intended }, grant) {
-      const added = intended.added?.map((one) => deps.naming.withHostRule(grant, one))
+      const added = intended.added?.map((one) => deps.naming.withRules(grant, one))
       const change = { ...intended, added }
       const names = await deps.serviceDetails.impact(grant, { ...change, editSettings: undefined })
       if (names === undefined && !change.added?.length && !isRemoval) throw serviceNotFound()
@@ -172,7 +172,7 @@ interface InstanceEdit {
 
 function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
   const json = asObject<InstanceEditJson>(item)
-  const { ip, port, cluster, isEphemeral, reset, weight, enabled, metadata } = json
+  const { ip, port, cluster, isEphemeral, weight, enabled, metadata } = json
   if (asString(ip) === '' || typeof port !== 'number')
     throw invalid('each of instances needs ip and port')
   const address = `${canonicalHost(asString(ip))} ${port}`
@@ -193,7 +193,7 @@ function parseEdit(item: unknown, limits: MetadataLimits): InstanceEdit {
       added: { ...spec, ...health, key, since: millis(0), drain: undefined },
     }
   }
-  const patch = reset === true ? withoutOverride : parseInstanceUpdate(params, limits, 'PUT')
+  const patch = json.reset === true ? reset : parseInstanceUpdate(params, limits, 'PUT')
   const apply = (instance: Instance): Instance => {
     const undrained =
       json.undrain === true ? undrain(instance, asString(json.owner) || undefined) : instance

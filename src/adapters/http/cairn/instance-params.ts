@@ -32,18 +32,27 @@ export function instanceIdentityToJson(
  * Returns all instances at an address, in every spelling, and in every cluster unless the request
  * names one. The instance that `requireInstance` would choose is first.
  */
-export function requireInstances(
+export function listInstances(
   service: RegistryService | undefined,
   address: InstanceAddress,
-): readonly [Instance, ...Instance[]] {
+): readonly Instance[] {
   const all = (service?.instances.atAddress(address) ?? []).filter(({ cluster, kind }) => {
     return (
       cluster === (address.cluster ?? cluster) && (!address.isKindNamed || kind === address.kind)
     )
   })
-  const first = findInstance(service, address, resolveCluster(service, address)) ?? all[0]
+  const first = findInstance(service, address, resolveCluster(service, address))
+  return first === undefined ? all : [first, ...all.filter((instance) => instance !== first)]
+}
+
+/** Like `listInstances`, but throws `not_found` if there is none. */
+export function requireInstances(
+  service: RegistryService | undefined,
+  address: InstanceAddress,
+): readonly [Instance, ...Instance[]] {
+  const [first, ...others] = listInstances(service, address)
   if (first === undefined) throw instanceNotFound(address)
-  return [first, ...all.filter((instance) => instance !== first)]
+  return [first, ...others]
 }
 
 export function requireInstance(

@@ -14,12 +14,8 @@ import type {
   OverridableFields,
   InstancePatch,
 } from '../../../core/registry/instance.ts'
-import {
-  overriddenValues,
-  type AddressOverride,
-  withoutOverride,
-} from '../../../core/registry/override.ts'
-import { splitInstanceKey, type InstanceKey } from '../../../core/registry/ids.ts'
+import { overriddenValues } from '../../../core/registry/override.ts'
+import { DEFAULT_CLUSTER, splitInstanceKey, type InstanceKey } from '../../../core/registry/ids.ts'
 import { parseDuration } from '../../../kernel/duration.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import type { AnyEndpoint } from '../endpoint.ts'
@@ -37,7 +33,9 @@ import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
 import { rejectInvalid } from '../../../core/routing/metadata-errors.ts'
 import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import { withValues } from '../../../core/routing/impact.ts'
+import { fieldsSetBy, withoutDrains } from '../../../core/registry/rules/apply-rules.ts'
+import type { ListedRule } from '../../../engine/rules/rules.ts'
+import { reset, withValues } from '../../../core/routing/impact.ts'
 
 /**
  * Returns the endpoints that set and end an operator's override of an instance's weight, `enabled`
@@ -55,40 +53,45 @@ function setEndpoint(deps: HttpDeps): AnyEndpoint {
       ...parseInstanceAddress(http.params),
       makePatch: parseInstanceUpdate(http.params, limits.metadata, 'PUT'),
       removeKeys: parseRemovedKeys(optionalParam(http.params, 'removeMetadata'), limits.metadata),
-      scope: parseScope(optionalParam(http.params, 'scope')),
+      isForAddress: parseScope(optionalParam(http.params, 'scope')),
       forMs: parseOverrideDuration(optionalParam(http.params, 'for')),
       begin: parseGuard(http),
     }),
     access: writesService,
     async handle({ begin, removeKeys, ...input }, grant) {
-      const { ref, makePatch } = input
+      const { ref, isForAddress, forMs } = input
+      const makePatch: InstanceUpdater = (before) => {
+        const patch = input.makePatch(before)
+        return { ...patch, ...removeKeys?.({ ...before, ...patch }) }
+      }
       const select = (service: RegistryService | undefined): OverrideTargets => {
         const instance = requireInstance(service, input)
         rejectInvalid(instance.metadata, makePatch(instance).metadata ?? new Map(), 'instance')
-        // The twin is persistent, and so cannot have an override that expires.
-        const isTemporary = input.forMs !== undefined || input.scope === 'address'
-        const twin = isTemporary ? undefined : findTwin(service, input, instance)
-        return { instance, twin, twinPatch: twin && twinPatchOf(makePatch, instance, twin) }
+        const twin = findTwin(service, input, instance)
+        const twinPatch =
+          twin && twinPatchOf(makePatch, withoutDrains(instance), withoutDrains(twin))
+        return { instance, twin: twinPatch && twin, twinPatch }
       }
       const result = await guardedChanges.editService(grant, begin('other'), {
         addresses: [input],
         intend(service) {
           const { instance, twin, twinPatch } = select(service)
-          const patched = withValues(instance, makePatch(instance))
-          const after = withValues(patched, removeKeys?.(patched) ?? {})
+          const after = withValues(instance, makePatch(instance))
           const editTwin = (one: Instance): Instance =>
             one === twin ? withValues(one, twinPatch ?? {}) : one
           return { edit: (one) => (one === instance ? after : editTwin(one)) }
         },
         async write(own) {
           const { instance, twin, twinPatch } = select(naming.find(own))
-          if (twin !== undefined && twinPatch !== undefined)
-            await overrides.set(own, twin.key, { ...input, makePatch: () => twinPatch })
-          const pending = overrides.set(own, instance.key, input)
+          const pending = overrides.set(own, twin ? [instance.key, twin.key] : [instance.key], {
+            makePatch: (one) => (one.key === instance.key ? makePatch(one) : (twinPatch ?? {})),
+            isForAddress,
+            forMs,
+          })
           const subject = instanceAuditName(ref, instance)
-          const after = await audit.log(own, 'override_set', subject, pending)
+          const changed = await audit.log(own, 'override_set', subject, pending)
+          const after = changed.find(({ key }) => key === instance.key)
           if (after === undefined) throw instanceNotFound(input)
-          if (removeKeys !== undefined) await naming.patchMany(own, [instance.key], removeKeys)
           return {
             ...instanceIdentityToJson(ref, after),
             override: overrideToJson(after),
@@ -127,7 +130,7 @@ function endEndpoint(deps: HttpDeps): AnyEndpoint {
         intend(service) {
           const [key, twin] = select(service)
           const isReset = (one: Instance): boolean => one.key === key || one === twin
-          return { edit: (one) => (isReset(one) ? withValues(one, withoutOverride(one)) : one) }
+          return { edit: (one) => (isReset(one) ? reset(one) : one) }
         },
         async write(own) {
           const [key, twin] = select(naming.find(own))
@@ -156,9 +159,10 @@ function effectOf(instance: Instance): string {
   return JSON.stringify([scope, ends, set])
 }
 
-function parseScope(text: string): Override['scope'] {
-  if (text === '' || text === 'instance') return 'instance'
-  if (text === 'address') return 'address'
+/** Returns true for the scope `address`. */
+function parseScope(text: string): true | undefined {
+  if (text === '' || text === 'instance') return undefined
+  if (text === 'address') return true
   throw invalid(`scope must be "instance" or "address", got ${text}`)
 }
 
@@ -177,15 +181,29 @@ export function overrideToJson(instance: Instance): OverrideJson | null {
   return exactly({
     scope,
     ...termsToJson(terms),
-    set: fieldsToJson(overriddenValues(instance)),
+    set: fieldsToJson(overriddenValues(withoutDrains(instance))),
     client: fieldsToJson(said),
   })
 }
 
-/** Serializes an address override, which applies to any instance that registers at the address. */
-export function addressOverrideToJson(rule: AddressOverride): AddressOverrideJson {
-  const { ip, port, cluster } = splitInstanceKey(rule.key)
-  return exactly({ ip, port, cluster, ...termsToJson(rule), set: fieldsToJson(rule.set) })
+/** Serializes the overrides with `--address` among some rules, one entry for each address. */
+export function addressOverridesToJson(
+  listed: readonly ListedRule[],
+): readonly AddressOverrideJson[] {
+  const byAddress = Map.groupBy(
+    listed.filter(({ rule }) => rule.isForAddress),
+    ({ subject, rule }) => JSON.stringify([subject.host, subject.address?.port, rule.cluster]),
+  )
+  return [...byAddress.values()].flatMap((all) => {
+    const latest = all.at(-1)
+    if (latest?.subject.address === undefined) return []
+    const { by, at, cluster = DEFAULT_CLUSTER } = latest.rule
+    const rules = all.map(({ rule }) => rule)
+    const ends = rules.map(({ effect, until = at }) => [effect, until] as const)
+    const address = { ip: latest.subject.host, port: latest.subject.address.port, cluster }
+    const set = fieldsToJson(fieldsSetBy(rules))
+    return exactly({ ...address, ...termsToJson({ by, at, ends }), set })
+  })
 }
 
 /**

@@ -19,7 +19,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import { readsService, writesService } from '../auth-actions.ts'
 import { instanceDrainToJson } from './drain.ts'
 import { LIST_LIMIT_MAX, parseListLimit } from './limit-param.ts'
-import { overrideToJson, addressOverrideToJson } from './override.ts'
+import { overrideToJson, addressOverridesToJson } from './override.ts'
 import { serviceRowToJson } from './service-list.ts'
 import {
   isoDateOrNull,
@@ -30,12 +30,11 @@ import {
   withIsoSince,
 } from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
-import { isDisabledByDrain } from '../../../core/registry/drain-marks.ts'
-import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
+import { isDisabledByDrain, isHostDrained } from '../../../core/registry/rules/apply-rules.ts'
 import { exactly } from './exact-fields.ts'
 import { guardedEndpoint, parseGuard } from './guard.ts'
-import type { MetadataChange } from '../../../engine/naming/metadata-edits.ts'
-import type { WeightChange } from '../../../engine/naming/patches.ts'
+import type { MetadataChange } from '../../../engine/changes/metadata-edits.ts'
+import type { WeightChange } from '../../../engine/rules/overrides.ts'
 
 /**
  * Returns the endpoint that describes one service and its instances. Each instance has its state,
@@ -58,10 +57,7 @@ async function serviceReply(
   const view = await deps.serviceDetails.get(grant, limit)
   if (view === undefined) throw serviceNotFound()
   const { zone } = deps.dns()
-  const now = deps.clock.wall()
   const { ref, settings } = view.service
-  // Expired overrides stay stored until the next one is set.
-  const overrides = settings.overrides?.filter(({ until }) => until > now) ?? []
   const head: Omit<ServiceResponse, 'instances'> = {
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
@@ -75,7 +71,7 @@ async function serviceReply(
     aliases: deps.aliasTargets.listAliases(grant, ref),
     route: view.route,
     invalidMetadata: view.invalidMetadata.length > 0 ? view.invalidMetadata : undefined,
-    overrides: overrides.map(addressOverrideToJson),
+    overrides: addressOverridesToJson(deps.rules.listOfService(ref)),
   }
   const instances = await stringifyRows(deps.clock, view.instances, instanceToJson)
   return listReply(head, 'instances', instances)
@@ -165,7 +161,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
  * them was changed concurrently.
  */
 export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
-  const { naming, guardedChanges } = deps
+  const { naming, overrides, guardedChanges } = deps
   return guardedEndpoint(deps, {
     route: 'PUT /service/weights',
     parse: (request) => ({ begin: parseGuard(request), ...parseWeights(request.text()) }),
@@ -187,7 +183,7 @@ export function weightsEndpoint(deps: HttpDeps): AnyEndpoint {
           const byKey = new Map(changes.map(({ key, to }) => [key, to]))
           return { edit: (one) => ({ ...one, weight: byKey.get(one.key) ?? one.weight }) }
         },
-        write: (own) => naming.setWeights(own, listChanges(naming.find(own))),
+        write: (own) => overrides.setWeights(own, listChanges(naming.find(own))),
       })
       return serviceReply(deps, grant)
     },

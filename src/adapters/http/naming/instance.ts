@@ -35,6 +35,7 @@ import type { HttpDeps } from '../dependencies.ts'
 import type { HttpReply } from '../messages/send.ts'
 import { keepsAlive, readsService, writesService } from '../auth-actions.ts'
 import { NAMING_V1, type NamingApiVersion } from './api-version.ts'
+import { withoutDrains } from '../../../core/registry/rules/apply-rules.ts'
 import { listedInstance } from '../../../core/routing/listed-instances.ts'
 
 export function registerEndpoint(
@@ -108,7 +109,7 @@ export function updateInstanceEndpoint(
         if (service === undefined) return failure(21004, missingForUpdate(ref))
         const existing = findInstance(service, input, resolveCluster(service, input))
         if (existing === undefined) return noInstance
-        const changed = patchAddress(overrides, grant, { service, existing }, input)
+        const changed = patchAddress({ naming, overrides }, grant, { service, existing }, input)
         return mapMaybePromise(changed, ({ length }) => (length === 0 ? noInstance : success))
       }),
   })
@@ -116,7 +117,7 @@ export function updateInstanceEndpoint(
 
 /** Updates an instance, and the other entry of its address if there is one. */
 function patchAddress(
-  overrides: HttpDeps['overrides'],
+  { naming, overrides }: Pick<HttpDeps, 'naming' | 'overrides'>,
   grant: Grant<WriteService>,
   { service, existing }: { readonly service: RegistryService; readonly existing: Instance },
   request: InstanceAddress & { readonly amendment: InstanceUpdater },
@@ -128,13 +129,17 @@ function patchAddress(
       : { ...rest, weight }
   }
   const twin = findTwin(service, request, existing)
-  const twinPatch = twin && twinPatchOf(update, existing, twin)
-  if (twin === undefined || twinPatch === undefined)
-    return overrides.patch(grant, existing.key, update)
-  const isForTwin = twin.kind === 'persistent' || undefined
-  return Promise.resolve(
-    overrides.patch(grant, twin.key, () => ({ ...twinPatch, isForTwin })),
-  ).then(() => overrides.patch(grant, existing.key, update))
+  const twinPatch = twin && twinPatchOf(update, withoutDrains(existing), withoutDrains(twin))
+  const patchOwn = (): MaybePromise<readonly Instance[]> =>
+    naming.patchMany(grant, [existing.key], update)
+  if (twin === undefined || twinPatch === undefined) return patchOwn()
+  // A declared entry outlives the application's process, so only a rule can return it afterwards.
+  const isStopHook = twinPatch.enabled === false || twinPatch.weight === 0
+  const pending =
+    isStopHook && twin.kind === 'persistent'
+      ? overrides.set(grant, [twin.key], { makePatch: () => twinPatch, isStopHook })
+      : naming.patchMany(grant, [twin.key], () => twinPatch)
+  return Promise.resolve(pending).then(patchOwn)
 }
 
 function missingForUpdate(ref: ServiceRef): string {
@@ -180,7 +185,7 @@ export function putInstanceEndpoint({
         const { ref, instance, isStrict } = input
         const existing = findInstance(service, input, resolveCluster(service, input))
         if (service !== undefined && existing !== undefined) {
-          const changed = patchAddress(overrides, grant, { service, existing }, input)
+          const changed = patchAddress({ naming, overrides }, grant, { service, existing }, input)
           return mapMaybePromise(changed, ({ length }) =>
             length === 0 ? instanceMissing(ref, instance) : NAMING_V1.success,
           )

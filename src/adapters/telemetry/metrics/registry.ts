@@ -30,6 +30,8 @@ const REASONS = [
   'instance_draining',
   'instance_drained',
   'instance_undrained',
+  'instance_overridden',
+  'instance_rules_renewed',
   'instance_override_ended',
   'service_put',
   'service_removed',

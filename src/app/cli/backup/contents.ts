@@ -22,7 +22,19 @@ import {
   SERVICE_PREFIX,
   serviceRecordKey,
 } from '../../../core/registry/storage-format.ts'
-import { DEFAULT_SETTINGS, type RegistryService } from '../../../core/registry/state.ts'
+import {
+  DEFAULT_SETTINGS,
+  type RegistryService,
+  type ServiceRef,
+} from '../../../core/registry/state.ts'
+import type { Instance } from '../../../core/registry/instance.ts'
+import {
+  applyRules,
+  finishedDrain,
+  withoutRules,
+} from '../../../core/registry/rules/apply-rules.ts'
+import { readRules, RULES_PREFIX, rulesKey } from '../../../core/registry/rules/storage-format.ts'
+import { addressSubject, covers } from '../../../core/registry/rules/subject.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { parseGlob } from '../../../kernel/glob.ts'
 import { chooseNamespace, type WarningOutput } from '../namespace-lookup.ts'
@@ -60,10 +72,20 @@ export async function readSavedServices(
     const stored = entries.get(serviceKey)
     const settings = stored === undefined ? DEFAULT_SETTINGS : readServiceSettings(stored)
     const instances = (records.get(serviceKey) ?? []).map(([key, value]) =>
-      readInstanceRecord(readInstanceKey(key).key, value),
+      withSavedRules(entries, ref, readInstanceRecord(readInstanceKey(key).key, value)),
     )
     return { ref, settings, declared: stored !== undefined, instances: Instances.of(instances) }
   })
+}
+
+/** Gives an instance the values that its overrides set. An export has no drains. */
+function withSavedRules(entries: Entries, ref: ServiceRef, stored: Instance): Instance {
+  const value = entries.get(rulesKey(addressSubject(ref, stored)))
+  const rules = (value === undefined ? [] : readRules(value)).filter(
+    (rule) => covers(rule, ref, stored) && (rule.until ?? Infinity) > Date.now(),
+  )
+  const all = [...(stored.former ?? []), ...rules]
+  return applyRules(withoutRules(stored), all, () => finishedDrain(stored.since))
 }
 
 /** Returns the formal releases that match. Throws if there are none, or too many to import. */
@@ -154,7 +176,9 @@ async function readEntries(
 }
 
 function isCurrentState(key: string): boolean {
-  return [NAMESPACE_PREFIX, ...CONTENT_PREFIXES].some((prefix) => key.startsWith(prefix))
+  return [NAMESPACE_PREFIX, RULES_PREFIX, ...CONTENT_PREFIXES].some((prefix) =>
+    key.startsWith(prefix),
+  )
 }
 
 function below(entries: Entries, prefix: string): readonly (readonly [string, string])[] {

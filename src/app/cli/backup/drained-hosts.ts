@@ -1,5 +1,10 @@
-import { isHostDrained } from '../../../core/registry/drain-reasons.ts'
-import { HOST_RULE_PREFIX, readHostRule } from '../../../core/registry/host-rules.ts'
+import { isHostRule } from '../../../core/registry/rules/rule.ts'
+import { HOST_RULE_PREFIX, readHostRule } from '../../../core/registry/rules/former/host-rules.ts'
+import {
+  readRules,
+  readRulesKey,
+  RULES_PREFIX,
+} from '../../../core/registry/rules/storage-format.ts'
 import { canonicalHostOf } from '../../../core/registry/instances.ts'
 import {
   INSTANCE_PREFIX,
@@ -15,6 +20,9 @@ type DrainedHosts = ReadonlyMap<string, string>
 /** Returns the host that a stored rule or instance drains, if any. */
 export function findDrainedHost(key: string, value: string): string | undefined {
   try {
+    if (key.startsWith(RULES_PREFIX))
+      return readRules(value).some(isHostRule) ? readRulesKey(key).host : undefined
+    // A backup of 0.12.0 has its drains in the two forms below.
     if (key.startsWith(HOST_RULE_PREFIX)) {
       const { host, until } = readHostRule(value)
       return until > Date.now() ? host : undefined
@@ -22,7 +30,7 @@ export function findDrainedHost(key: string, value: string): string | undefined 
     // The search for the word saves decoding nearly all instances.
     if (!key.startsWith(INSTANCE_PREFIX) || !value.includes('drain')) return undefined
     const instance = readInstanceRecord(readInstanceKey(key).key, value)
-    return isHostDrained(instance) ? canonicalHostOf(instance) : undefined
+    return instance.former?.some(isHostRule) ? canonicalHostOf(instance) : undefined
   } catch {
     // A damaged record is restored as it is, and the server skips and reports it.
     return undefined

@@ -8,14 +8,7 @@ import {
 import { findLostKeys } from '../../core/definitions/traffic-shift.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import {
-  DRAIN_KEY,
-  withInstanceFields,
-  type Drain,
-  type Instance,
-  hasSameStatus,
-  type OwnInstance,
-} from '../../core/registry/instance.ts'
+import { withInstanceFields, type Drain } from '../../core/registry/instance.ts'
 import {
   serviceId,
   DEFAULT_SETTINGS,
@@ -27,8 +20,7 @@ import {
 import type { Registry } from '../registry/registry.ts'
 import type { EnginePorts } from '../ports.ts'
 import { InstanceTimers } from '../registry/instance-timers.ts'
-import { withDrains, withoutDrains, requestsDrain } from '../../core/registry/drain-marks.ts'
-import { addDrain, removeDrain, type DrainRequest } from '../../core/registry/drain-reasons.ts'
+import type { DrainTimes } from '../../core/registry/rules/apply-rules.ts'
 
 /**
  * Time allowed for a change to take effect in DNS, including the throttle of a large service and
@@ -54,7 +46,7 @@ const CHANGED_MAX = 10_000
  * shortened, until all answers with the old TTL have expired from caches. Then the instance is
  * omitted from answers, so it leaves all caches within the short TTL.
  */
-export class Drains implements Disposable {
+export class DrainSchedule implements Disposable {
   readonly #ports: EnginePorts
   readonly #registry: Registry
   readonly #policy: AnswerPolicy
@@ -81,46 +73,14 @@ export class Drains implements Disposable {
     return this.#timers.size
   }
 
-  /** Returns the instance that readers see. DNS never returns a new instance that is drained. */
-  derive(ref: ServiceRef, own: OwnInstance): Instance {
-    return withDrains(own, () => {
-      const drain = this.plan(ref, 'operator')
-      if (this.#registry.find(ref, own.key) !== undefined) return drain
-      // `clearAt` stays, because caches may still have an earlier instance at the address.
-      return { ...drain, phase: 'drained', outAt: this.#ports.clock.wall() }
-    })
-  }
-
-  /** Returns the instance after the operator `by` has drained it, or `before` without a change. */
-  begin(ref: ServiceRef, before: Instance, request: DrainRequest, by: string): Instance {
-    const at = this.#ports.clock.wall()
-    const own = withoutDrains(before)
-    const drains = addDrain(own.drains, request, { by, at })
-    const after = this.derive(ref, { ...own, drains })
-    // An older release may have left half of the drain.
-    if (drains === own.drains && hasSameStatus(before, after)) return before
-    return withInstanceFields(before, after, at)
-  }
-
-  /**
-   * Undoes `begin`. With an `owner`, it undoes only what a request with that label did. Without
-   * one, it also removes the metadata with which a client has drained the instance.
-   */
-  end(ref: ServiceRef, before: Instance, owner: string | undefined): Instance {
-    const own = withoutDrains(before)
-    const drains = removeDrain(own.drains, owner)
-    const metadata = new Map(own.metadata)
-    if (owner === undefined && requestsDrain(metadata)) metadata.delete(DRAIN_KEY)
-    else if (drains === own.drains) return before
-    const after = this.derive(ref, { ...own, metadata, drains })
-    return withInstanceFields(before, after, this.#ports.clock.wall())
-  }
-
-  /** Returns the schedule of a drain that starts now. */
-  plan(ref: ServiceRef, by: Drain['by']): Drain {
+  /** Returns the times of a drain that begins now. DNS never returns a new, drained instance. */
+  plan(ref: ServiceRef, key: InstanceKey): DrainTimes {
     const wall = this.#ports.clock.wall()
-    const outAt = wall + this.#cachedMs(ref)
-    return { by, phase: 'leaving', outAt: millis(outAt), clearAt: clearAfter(outAt) }
+    const outAt = millis(wall + this.#cachedMs(ref))
+    const clearAt = clearAfter(outAt)
+    if (this.#registry.find(ref, key) !== undefined) return { phase: 'leaving', outAt, clearAt }
+    // `clearAt` stays, because caches may still have an earlier instance at the address.
+    return { phase: 'drained', outAt: wall, clearAt }
   }
 
   /**
@@ -176,7 +136,7 @@ export class Drains implements Disposable {
     if (drain?.phase !== 'leaving') return this.#timers.set(ref, key, undefined)
     // `outAt` may come from a member whose clock is ahead, but no drain outlasts a new one.
     // During a start, the service's TTL may not be loaded yet.
-    const latest = reason === 'restored' ? Infinity : this.plan(ref, drain.by).outAt
+    const latest = reason === 'restored' ? Infinity : this.plan(ref, key).outAt
     this.#timers.set(ref, key, millis(Math.min(drain.outAt, latest)))
   }
 

@@ -8,8 +8,9 @@ import { serviceNotFound } from '../../core/registry/not-found.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { MaybePromise } from '../store/store-client.ts'
-import type { Naming } from './naming.ts'
-import { metadataConflictError } from './write-errors.ts'
+import type { Naming } from '../naming/naming.ts'
+import { metadataConflictError } from '../naming/write-errors.ts'
+import type { InstanceOverrides } from '../rules/overrides.ts'
 import { rejectNewNegation } from '../../core/routing/selector-warnings.ts'
 import type { RegistryService } from '../../core/registry/state.ts'
 import { withValues, type IntendedChange } from '../../core/routing/impact.ts'
@@ -33,9 +34,11 @@ interface CanaryOutcome {
 /** Compare-and-swap updates of service and instance metadata by operators. */
 export class MetadataEdits {
   readonly #naming: Naming
+  readonly #overrides: InstanceOverrides
 
-  constructor(naming: Naming) {
+  constructor(naming: Naming, overrides: InstanceOverrides) {
     this.#naming = naming
+    this.#overrides = overrides
   }
 
   /**
@@ -51,12 +54,10 @@ export class MetadataEdits {
         rejectNewNegation({ metadata }, { metadata: to }, naming.find(grant)?.instances.list ?? [])
       })
     }
-    return naming.patchMany(
-      grant,
-      [key],
-      () => ({ metadata: to }),
-      () => checkUnchanged(naming.find(grant)?.instances.get(key)?.metadata, from),
-    )
+    return this.#overrides.set(grant, [key], {
+      makePatch: () => ({ metadata: to }),
+      check: () => checkUnchanged(naming.find(grant)?.instances.get(key)?.metadata, from),
+    })
   }
 
   /** Describes the effect of `set` for the guard. Throws like `set`, which outweighs any risk. */

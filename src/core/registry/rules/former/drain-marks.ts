@@ -1,19 +1,54 @@
 /**
- * Derives an instance's `enabled`, metadata, override and drain label from its own values and its
- * drains. Readers see only the derived fields, which older releases also store and obey. A write
- * changes the result of `withoutDrains`, and `withDrains` derives the fields again.
+ * The disguise in which 0.12.0 and earlier releases store an instance's drains: `enabled = false`,
+ * marks in its metadata, and a forged override. `instance-record.ts` translates it.
  */
-import {
-  DRAIN_KEY,
-  type AppliedDrains,
-  type Drain,
-  type DrainReasons,
-  type Instance,
-  type Metadata,
-  type Override,
-  type OwnInstance,
-} from './instance.ts'
-import { pickOverride } from './override.ts'
+import type { Millis } from '../../../../kernel/brand.ts'
+import type { Drain, Instance, Metadata, Override, OverrideExpiries } from '../../instance.ts'
+import { pickOverride } from '../../override.ts'
+import { requestsDrain, type DrainTimes } from '../apply-rules.ts'
+
+export interface DrainOptions {
+  readonly owner?: string | undefined
+  readonly isClusterOnly?: true | undefined
+}
+
+/** The drains of an instance. Each begins and ends independently. */
+export interface DrainReasons {
+  /** The drain of the host. It has an end only if the instance got it from a host's rule. */
+  readonly host?: { readonly until?: Millis | undefined } | undefined
+  /** The instance's own drain from DNS. */
+  readonly dns?: DrainOptions | undefined
+  /** The instance's own drain from DNS and Nacos clients. */
+  readonly nacos?: Pick<DrainOptions, 'owner'> | undefined
+  /** Who began the latest drain, and when. */
+  readonly by: string
+  readonly at: Millis
+  /** Equals `at` if these drains only copy rules. 0.12.0 changes `at` when it adds a drain. */
+  readonly copiedAt?: Millis | undefined
+}
+
+/** An instance's drains, with what is needed to undo their effect on its other fields. */
+export interface AppliedDrains extends DrainReasons {
+  /** Set if the drains have disabled and marked the instance. */
+  readonly hasDisabled?: true | undefined
+  /** The expiries of an override `enabled = true` that the drains hide. Absent without one. */
+  readonly hiddenEnds?: OverrideExpiries | undefined
+  /** The derived fields. If they differ, 0.6.0 has changed them, and this record is outdated. */
+  readonly stamp: string
+}
+
+type Fields = Omit<Instance, 'drain' | 'ruled'> & {
+  readonly drain: (Drain & DrainOptions) | undefined
+}
+
+/** An instance as it is stored. */
+export interface MarkedInstance extends Fields {
+  readonly drains?: AppliedDrains | undefined
+}
+
+export interface UnmarkedInstance extends Fields {
+  readonly drains: DrainReasons | null
+}
 
 /** The metadata key that shows a host's drain, and the label of its schedule. */
 export const HOST_MARK = 'host-drain'
@@ -21,18 +56,18 @@ export const HOST_MARK = 'host-drain'
 const INSTANCE_MARK = 'instance-drain'
 const LABEL_LENGTH_MAX = 128
 const NO_LABEL = 'true'
-export const DRAIN_MARKS: readonly string[] = [HOST_MARK, INSTANCE_MARK]
+const DRAIN_MARKS: readonly string[] = [HOST_MARK, INSTANCE_MARK]
 const DERIVED_FIELDS = new Set(['enabled', ...DRAIN_MARKS.map((mark) => `metadata.${mark}`)])
 
 /** Returns the drains that operators have begun on an instance, or undefined if there are none. */
-export function drainsOf(instance: Instance): Omit<AppliedDrains, 'stamp'> | undefined {
+function drainsOf(instance: MarkedInstance): Omit<AppliedDrains, 'stamp'> | undefined {
   const { enabled, drain, drains } = instance
   if (enabled && drain === undefined) return undefined
   return drains?.stamp === stampOf(instance) ? drains : inferDrains(instance)
 }
 
 /** Reads the drains of an instance that an older release has written. */
-function inferDrains(instance: Instance): ReturnType<typeof drainsOf> {
+function inferDrains(instance: MarkedInstance): ReturnType<typeof drainsOf> {
   const { enabled, copiedFrom, metadata, drain, override, since } = instance
   const isOff = !enabled && copiedFrom === undefined
   const label = isOff ? metadata.get(INSTANCE_MARK) : undefined
@@ -51,13 +86,13 @@ function inferDrains(instance: Instance): ReturnType<typeof drainsOf> {
   }
 }
 
-function stampOf({ enabled, metadata, drain }: Omit<Instance, 'drains'>): string {
+function stampOf({ enabled, metadata, drain }: Fields): string {
   const marks = DRAIN_MARKS.map((mark) => metadata.get(mark)?.slice(0, LABEL_LENGTH_MAX))
   return [enabled, ...marks, drain?.by, drain?.owner, drain?.isClusterOnly, drain?.outAt].join()
 }
 
 /** Returns an instance with the `enabled`, metadata and override that it has after its drains. */
-export function withoutDrains(instance: Instance): OwnInstance {
+export function unmark(instance: MarkedInstance): UnmarkedInstance {
   const drains = drainsOf(instance) ?? null
   if (drains?.hasDisabled !== true) return { ...instance, drains }
   const { hiddenEnds } = drains
@@ -74,21 +109,12 @@ export function withoutDrains(instance: Instance): OwnInstance {
   }
 }
 
-/**
- * Returns the instance that readers see. `own` has the instance's own values, and its schedule so
- * far. `plan` returns the schedule of a drain that begins now.
- */
-export function withDrains(own: OwnInstance, plan: () => Drain): Instance {
+/** Undoes `unmark`. */
+export function mark(own: UnmarkedInstance, times: DrainTimes): MarkedInstance {
   const reasons = own.drains
   const label = chooseLabel(own)
-  const schedule = label && (own.drain ?? plan())
-  const isSame =
-    schedule?.by === label?.by &&
-    schedule?.owner === label?.owner &&
-    schedule?.isClusterOnly === label?.isClusterOnly
-  const drain = isSame
-    ? schedule
-    : schedule && { ...schedule, owner: undefined, isClusterOnly: undefined, ...label }
+  const { phase, outAt, clearAt } = times
+  const drain = label && { ...label, phase, outAt, clearAt }
   if (reasons === null) return { ...own, drain, drains: undefined }
   const marks: (readonly [string, string])[] = []
   if (reasons.host) marks.push([HOST_MARK, NO_LABEL])
@@ -105,7 +131,7 @@ function chooseLabel({
   enabled,
   metadata,
   drains: reasons,
-}: OwnInstance): Pick<Drain, 'by' | 'owner' | 'isClusterOnly'> | undefined {
+}: UnmarkedInstance): (Pick<Drain, 'by'> & DrainOptions) | undefined {
   const own = reasons?.dns ?? reasons?.nacos
   if (own !== undefined) return { by: 'operator', ...own }
   if (requestsDrain(metadata)) return { by: 'metadata' }
@@ -114,10 +140,10 @@ function chooseLabel({
 }
 
 function hideFromNacos(
-  own: OwnInstance,
+  own: UnmarkedInstance,
   { by, at }: DrainReasons,
   marks: readonly (readonly [string, string])[],
-): Partial<OwnInstance> {
+): Partial<UnmarkedInstance> {
   // A client that edits the metadata which it has read sends the marks back.
   const metadata = withoutMarks(own.metadata)
   const rest =
@@ -136,16 +162,6 @@ function hideFromNacos(
   return { enabled: false, metadata: new Map([...metadata, ...marks]), override }
 }
 
-/** Returns true if an instance's metadata asks for a drain from DNS. */
-export function requestsDrain(metadata: Metadata): boolean {
-  return metadata.size > 0 && metadata.get(DRAIN_KEY)?.toLowerCase() === 'true'
-}
-
-/** Returns true if a drain has disabled an instance. */
-export function isDisabledByDrain(instance: Instance): boolean {
-  return drainsOf(instance)?.hasDisabled === true
-}
-
-export function withoutMarks(metadata: Metadata): Metadata {
+function withoutMarks(metadata: Metadata): Metadata {
   return new Map(metadata.entries().filter(([key]) => !DRAIN_MARKS.includes(key)))
 }

@@ -1,10 +1,10 @@
 import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
 import { isNotAllowed, type Finding } from '../../core/health/opinions.ts'
 import { describeFailure } from '../../core/registry/check-failures.ts'
-import { withoutDrains } from '../../core/registry/drain-marks.ts'
-import type { InstanceKey } from '../../core/registry/ids.ts'
+import { overridesOf, withoutDrains } from '../../core/registry/rules/apply-rules.ts'
+import type { InstanceTarget } from '../../core/registry/rules/subject.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService } from '../../core/registry/state.ts'
 import type { CheckTrials } from '../health/check-trials.ts'
 import type { LeaseExpiry } from '../health/lease-expiry.ts'
 import type { EngineClock } from '../ports.ts'
@@ -12,11 +12,6 @@ import type { Registry } from '../registry/registry.ts'
 
 /** One run of trials starts checks for a second. This bounds the wait for a host's thousands. */
 const RUNS_MAX = 5
-
-export interface InstanceTarget {
-  readonly ref: ServiceRef
-  readonly key: InstanceKey
-}
 
 interface Deps {
   readonly registry: Pick<Registry, 'snapshot' | 'find'>
@@ -128,9 +123,11 @@ export const NOT_REGISTERED = 'it is not registered'
  * for one that an operator has taken out for good.
  */
 function isStopping(instance: Instance): boolean {
-  const { enabled, weight, kind, override } = withoutDrains(instance)
+  const { enabled, weight, kind } = withoutDrains(instance)
   if (enabled && weight > 0) return false
-  return kind === 'persistent' ? override?.twinUndo !== undefined : override?.scope !== 'address'
+  const causes = overridesOf(instance).filter(({ value }) => value === false || value === 0)
+  if (kind === 'persistent') return causes.some(({ isStopHook }) => isStopHook)
+  return causes.every(({ upTo }) => upTo !== undefined)
 }
 
 function hasFailed({ outcome }: Finding): boolean {

@@ -35,14 +35,14 @@ import { instance, ref } from '../core/registry/build.ts'
 import { build, type EngineFixture } from './build.ts'
 import { AUTHOR, publicationOf, refOf, toWrite as toWriteConfig } from './configs.ts'
 import { toWrite } from './grants.ts'
+import { drain } from './rules/operator.ts'
 
 const ADMIN = internalGrant({ action: 'admin' })
 const DB = ref('db')
 const APP = refOf('app')
 const EAST = parseClusterName('east')
 const TEAM = parseNamespaceId('team')
-const DRAIN: Drain = { by: 'operator', phase: 'drained', outAt: millis(1), clearAt: millis(2) }
-const ONE = instance(1, { kind: 'persistent', drain: DRAIN })
+const ONE = instance(1, { kind: 'persistent' })
 const CHECKER: Checker = { type: 'HTTP', path: '/', headers: [['a', 'b']], expected: 200 }
 const CLUSTER: ServiceClusterSettings = {
   checker: CHECKER,
@@ -140,11 +140,11 @@ describe('fields from a later version are preserved when updating', () => {
     const { drain: _, since: _since, key, ...spec } = ONE
     await naming.register(toWrite(DB), { ...spec, weight: parseWeight(7) })
     expect(JSON.parse(textOf('instance'))).toMatchObject({ weight: 7 })
-    expect(places('instance')).toEqual(['', 'drain'])
+    expect(places('instance')).toEqual([''])
     await naming.patch(toWrite(DB), key, { enabled: false })
     expect(JSON.parse(textOf('instance'))).toMatchObject({ weight: 7, enabled: false })
-    expect(places('instance')).toEqual(['', 'drain'])
-    await naming.undrain(toWrite(DB), key)
+    expect(places('instance')).toEqual([''])
+    await drain(built.member, DB, key)
     expect(places('instance')).toEqual([''])
   })
 

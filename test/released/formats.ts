@@ -18,7 +18,7 @@ import {
   decodeStoredWebhook,
   encodeStoredWebhook,
 } from '../../src/core/notify/webhook-definition.ts'
-import { readHostRule } from '../../src/core/registry/host-rules.ts'
+import { readHostRule } from '../../src/core/registry/rules/former/host-rules.ts'
 import { parseInstanceKey, parseNamespaceId } from '../../src/core/registry/ids.ts'
 import { encodeNamespace, readNamespace } from '../../src/core/registry/namespaces.ts'
 import * as registry from '../../src/core/registry/storage-format.ts'

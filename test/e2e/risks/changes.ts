@@ -1,6 +1,6 @@
 /** The random changes of the judge. Each can go through its route, and most through a command. */
 import type { InstanceJson, ServiceResponse } from '../../../src/api/services.ts'
-import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+import { HOST_LABEL } from '../../../src/core/registry/rules/rule.ts'
 import { formatAddress } from '../../../src/kernel/address.ts'
 
 type Form = Readonly<Record<string, unknown>>
@@ -380,7 +380,7 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     purpose: 'way out',
   })),
   'DELETE /host/drain': onInstance(() => ({
-    edit: { undrain: true, owner: HOST_MARK },
+    edit: { undrain: true, owner: HOST_LABEL },
     purpose: 'way out',
   })),
   'POST /hosts/drain': onHost('drain'),

@@ -18,6 +18,7 @@ import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { MemberRegistry } from './member-registry.ts'
+import { drain, undrain } from '../rules/operator.ts'
 
 const DB = ref('db')
 const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
@@ -133,8 +134,8 @@ test('both sides give the same answers for random routes, roles, drains and heal
     if (n > 1 && pick(true, false)) await naming.deregister(toWrite(DB), key)
     setResults(east, { [n]: pick(PRIMARY, REPLICA, REPLICA, DEAD) })
     await naming.register(toWrite(DB), persistent(n, { metadata, pending: true }))
-    if (pick(true, false, false, false)) await naming.drain(toWrite(DB), key)
-    else await naming.undrain(toWrite(DB), key)
+    if (pick(true, false, false, false)) await drain(east.member, DB, key)
+    else await undrain(east.member, DB, key)
     await pass(east, 6 * SECOND)
     expect([round, ...answers(west)]).toEqual([round, ...answers(east)])
     seen.add(answers(east).join())

@@ -18,6 +18,7 @@ import { build, find } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { TestRegistry } from '../remote-registry.ts'
+import { drain } from '../rules/operator.ts'
 
 describe('imported services', () => {
   test('are found within 10 s, and instance changes arrive immediately', async () => {
@@ -140,7 +141,7 @@ test('an imported instance is read-only locally but can be drained', async () =>
   const refusal = '10.0.0.1:8080 is imported by bridge.old: change it in the remote registry'
   expect(() => naming.patch(toWrite(ORDERS), key, { enabled: false })).toThrow(refusal)
   expect(() => naming.deregister(toWrite(ORDERS), key)).toThrow(refusal)
-  void naming.drain(toWrite(ORDERS), key)
+  await drain(built.member, ORDERS, key)
   built.other.set(ORDERS, remoteInstance(1, { metadata: { a: 'b' } }), remoteInstance(2))
   expect(find(built.member, ORDERS, instance(1))?.drain?.by).toBe('operator')
 })

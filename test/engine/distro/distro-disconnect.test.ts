@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { CLOSED, GONE, OPEN } from '../../../src/core/distro/record.ts'
 import { parseMemberName } from '../../../src/core/cluster/ids.ts'
-import { withoutDrains } from '../../../src/core/registry/drain-marks.ts'
+import { withoutRules } from '../../../src/core/registry/rules/apply-rules.ts'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import {
   encodeInstanceRecord,
@@ -63,8 +63,8 @@ test("a change via a member unaware of the client's new connection keeps it heal
   const there = encodeInstanceRecord({ ...one, connection: now })
   deliver({ kind: 'records', records: [{ ...record, at, by: OTHER, holder, value: there }] })
   const patch = { weight: parseWeight(7) }
-  const own = applyInstancePatch(withoutDrains(one), patch, { by: '', at: clock.wall() })
-  const amended = encodeInstanceRecord(member.drains.derive(ORDERS, own))
+  const own = applyInstancePatch(withoutRules(one), patch, { by: '', at: clock.wall() })
+  const amended = encodeInstanceRecord({ ...own, ruled: undefined })
   const late = { ...record, at: at + 50, by: parseMemberName('c'), value: amended }
   deliver({ kind: 'records', records: [late] })
   const stored = findService(member.registry.snapshot, ORDERS)?.instances.get(one.key)

@@ -7,7 +7,7 @@ import { STORE, type RoleSimulation } from '../../sim/roles/simulation.ts'
 import { toWrite } from '../grants.ts'
 import { startCheckedCluster } from '../health/checked-cluster.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
-import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+import { OWN } from '../rules/operator.ts'
 import { keyOfSpec } from '../../../src/engine/naming/instance-builder.ts'
 
 const ABSENT_MS = 50_000
@@ -125,7 +125,7 @@ test.for([
     void a.member?.hostDrains.begin(admin, { host: spec.ip, keeps: true, allowsEmpty: true })
     await sim.pass(8_000)
     if (change === 'ended') cutOff(sim, b)
-    if (change !== 'begun') void a.member?.hostDrains.end(admin, spec.ip)
+    if (change !== 'begun') void a.member?.hostDrains.end(admin, spec.ip, OWN)
     await sim.pass(8_000)
     b.open(connection)
     void b.member?.connections.register(toWrite(ref), connection, [spec])
@@ -157,7 +157,7 @@ test.for([20_000, 90_000])(
       member && findService(member.registry.snapshot, ref)?.instances.list[0]?.enabled
     expect(sim.hosts.map(read)).toEqual([false, false, false])
     // An operator's exception outlasts the next cut.
-    void a.member?.naming.undrain(toWrite(ref), keyOfSpec(spec), HOST_MARK)
+    void a.member?.hostDrains.endAt(toWrite(ref), keyOfSpec(spec), OWN)
     await sim.pass(5_000)
     for (const other of ['a', 'c', STORE]) sim.cut(b.name, other, 110_000)
     await sim.pass(160_000)

@@ -13,10 +13,10 @@ function remove(member: Engine, instance: Instance) {
   return changes.editService(toWrite(SERVICE), PLAIN, changes.ofInstanceDeletion(address))
 }
 
-function drain(member: Engine, { key }: Instance) {
+function drain(member: Engine, { key, ip, port }: Instance) {
   return member.guardedChanges.editService(toWrite(SERVICE), PLAIN, {
     intend: () => ({ edit: (one) => (one.key === key ? { ...one, enabled: false } : one) }),
-    write: async (grant) => member.naming.drain(grant, key, {}),
+    write: async (grant) => member.instanceDrains.begin(grant, { ip, port }, { coversNacos: false }),
   })
 }
 

@@ -6,7 +6,7 @@ import { serviceAt } from '../../../src/core/history/service-at.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import type { InstanceRole } from '../../../src/core/registry/roles.ts'
 import { DEFAULT_SETTINGS } from '../../../src/core/registry/state.ts'
-import { Drains } from '../../../src/engine/drains/drains.ts'
+import { DrainSchedule } from '../../../src/engine/rules/drain-schedule.ts'
 import type { EnginePorts } from '../../../src/engine/ports.ts'
 import { Registry } from '../../../src/engine/registry/registry.ts'
 import { HistoryWriter } from '../../../src/engine/history/history-writer.ts'
@@ -148,6 +148,6 @@ test.each([
   const fixture = new RoutingFixture()
   const { clock, registry } = fixture
   fixture.route(metadata)
-  using drains = new Drains({ clock } as unknown as EnginePorts, registry, { ttl: 60, answers: 0 })
-  expect(drains.plan(DB, 'operator').outAt - clock.wall()).toBe(waitMs)
+  using drains = new DrainSchedule({ clock } as unknown as EnginePorts, registry, { ttl: 60, answers: 0 })
+  expect(drains.plan(DB, instance(1).key).clearAt - clock.wall()).toBe(waitMs + 3_000)
 })

@@ -11,6 +11,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { build, find, DEFAULT_NAMING_LIMITS, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { drain } from '../rules/operator.ts'
 
 const ORDERS = ref('orders')
 const FIRST = connectionId('c1')
@@ -85,7 +86,7 @@ test.each(['patched', 'drained and registered by HTTP'])(
     const metadata = new Map([['zone', 'b']])
     if (how === 'patched') void naming.patch(toWrite(ORDERS), ONE.key, { metadata })
     else {
-      void naming.drain(toWrite(ORDERS), ONE.key)
+      await drain(built.member, ORDERS, ONE.key)
       void naming.register(toWrite(ORDERS), instance(1, { metadata }))
     }
     built.clock.pass(62_000)

@@ -8,6 +8,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { build, DEFAULT_NAMING_LIMITS } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
+import { drain } from '../rules/operator.ts'
 
 const ORDERS = ref('orders')
 const { key: KEY } = instance(1)
@@ -99,7 +100,7 @@ test("an operator's override and drain neither decide between holders nor end wi
   const server = await start()
   server.register('a', 1)
   void server.member.naming.patch(toWrite(ORDERS), KEY, DISABLED)
-  void server.member.naming.drain(toWrite(ORDERS), KEY)
+  await drain(server.member, ORDERS, KEY)
   server.register('b', 0)
   server.register('c', 3)
   server.close('c')

@@ -61,9 +61,9 @@ test('overrides last for their duration whether they are set before or after a j
   const register = (): void =>
     void member.connections.register(toWrite(ORDERS), connectionId('c'), [early, late])
   const disable = (key: typeof early.key, forMs: number): Promise<unknown> =>
-    member.overrides.set(toWrite(ORDERS), key, {
+    member.overrides.set(toWrite(ORDERS), [key], {
       makePatch: () => ({ enabled: false }),
-      scope: 'address',
+      isForAddress: true,
       forMs,
     })
   const enabled = (): unknown[] => [early, late].map((spec) => find(member, ORDERS, spec)?.enabled)

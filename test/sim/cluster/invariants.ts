@@ -74,7 +74,7 @@ export class ClusterInvariants {
 
   constructor(sim: ClusterSimulation, quietAt: number, isWallRight: boolean) {
     this.#sim = sim
-    this.operator = new SimOperator(sim, isWallRight)
+    this.operator = new SimOperator(sim)
     this.#kept = new IsolatedListChecker(sim)
     this.#agreement = new ConvergenceChecker(sim, quietAt, isWallRight)
     this.#isWallRight = isWallRight
@@ -123,7 +123,6 @@ export class ClusterInvariants {
   /** Records a kill, and a full outage if no member is left. */
   recordKill(host: SimHost, losesDisk: boolean): void {
     this.forget(host)
-    this.operator.recordKill(host, losesDisk)
     this.#disks.killed(host, losesDisk, this.#now())
     const isAnyUp = [...this.#sim.hosts.values()].some(({ member }) => member !== undefined)
     if (!isAnyUp) this.#outages.push(this.#now())
@@ -151,7 +150,6 @@ export class ClusterInvariants {
       hasCuts && hosts.some((one) => hosts.some((two) => this.#sim.isCut(one.name, two.name)))
     if (isCut) this.#cutAt = now
     if (hosts.some((one) => ready.some((two) => one.seemsHungTo(two.name)))) this.#hungAt = now
-    this.operator.update(!isCut && ready.length === hosts.length, this.#lag * 1_000)
     for (const host of hosts) {
       this.#updateView(host, ready)
       // A response may arrive after its sender has died.

@@ -51,7 +51,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
   host_still_drained: {
     severity: 'warning',
     meaning:
-      'An instance has registered on a [drained host](drains.md#host-rules), and is still ' +
+      'An instance has registered on a [drained host](rules.md#host-drains), and is still ' +
       'drained a day later.',
     effect: 'The instance gets no traffic, although a new machine may have got the address.',
     alert: {

@@ -13,7 +13,7 @@ test('a restore names the hosts whose drains return or end', async () => {
   const admin = internalGrant({ action: 'drain_hosts' })
   const save = async (): Promise<ReadonlyMap<string, string>> => {
     const summary = new BackupSummary()
-    for (const prefix of ['host-drain/', 'instance/']) {
+    for (const prefix of ['decision/', 'host-drain/', 'instance/']) {
       for (const entry of (await store.read(keysUnder(prefix))).entries) summary.add(entry)
     }
     return summary.drainedHosts
@@ -24,7 +24,7 @@ test('a restore names the hosts whose drains return or end', async () => {
     await member.hostDrains.begin(admin, { host, keeps: true, allowsEmpty: true })
   }
   const backup = await save()
-  await member.hostDrains.end(admin, 'ended')
+  await member.hostDrains.end(admin, 'ended', { isForced: false })
   await member.hostDrains.begin(admin, { host: fixed.ip, keeps: false, allowsEmpty: false })
   expect(describeRestoredDrains(backup, await save())).toEqual([
     expect.stringContaining('cairn host undrain ended'),

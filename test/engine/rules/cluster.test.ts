@@ -1,6 +1,5 @@
 import { assert, expect, test } from 'vitest'
-import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
-import { describeDrains } from '../../../src/core/registry/drain-reasons.ts'
+import { describeDrains } from '../../../src/core/registry/rules/apply-rules.ts'
 import { connectionId, parseWeight } from '../../../src/core/registry/ids.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
@@ -8,6 +7,7 @@ import { keyOfSpec } from '../../../src/engine/naming/instance-builder.ts'
 import type { SimHost } from '../../sim/cluster/host.ts'
 import { refOf, specOf } from '../../sim/cluster/simulation.ts'
 import { sampleOf } from '../../support/long.ts'
+import { drain, OWN, undrain } from './operator.ts'
 import { toWrite } from '../grants.ts'
 import { startCheckedCluster } from '../health/checked-cluster.ts'
 
@@ -28,21 +28,16 @@ const REQUESTS: Record<string, (member: Engine, host: SimHost) => unknown> = {
     return connections.register(GRANT, CONNECTION, [SPEC])
   },
   deregister: ({ naming }) => naming.deregister(GRANT, KEY),
-  drain: ({ naming }) => naming.drain(GRANT, KEY, { coversNacos: true }),
-  undrain: ({ naming }) => naming.undrain(GRANT, KEY),
-  'script drain': ({ naming }) => naming.drain(GRANT, KEY, { owner: 'unit', coversNacos: true }),
-  'script undrain': ({ naming }) => naming.undrain(GRANT, KEY, 'unit'),
+  drain: (member) => drain(member, REF, KEY, { coversNacos: true }),
+  undrain: (member) => undrain(member, REF, KEY),
+  'script drain': (member) => drain(member, REF, KEY, { label: 'unit', coversNacos: true }),
+  'script undrain': (member) => undrain(member, REF, KEY, 'unit'),
   'host drain': ({ hostDrains }) => hostDrains.begin(ADMIN, HOST),
   keep: ({ hostDrains }) => hostDrains.begin(ADMIN, { ...HOST, keeps: true }),
-  'host undrain': ({ hostDrains }) => hostDrains.end(ADMIN, SPEC.ip),
-  exempt: ({ naming }) => naming.undrain(GRANT, KEY, HOST_MARK),
-  'set 7': ({ naming }) => naming.patch(GRANT, KEY, { weight: parseWeight(7) }),
-  // A member that has run 0.7.0 has its records without the versions of their decisions.
-  'forget versions': ({ cluster }) => {
-    const record = cluster?.distro.records.find(REF, KEY)
-    assert(record?.decisions)
-    cluster?.distro.records.replicas.put({ ...record, decisions: undefined })
-  },
+  'host undrain': ({ hostDrains }) => hostDrains.end(ADMIN, SPEC.ip, OWN),
+  exempt: ({ hostDrains }) => hostDrains.endAt(GRANT, KEY, OWN),
+  'set 7': ({ overrides }) =>
+    overrides.set(GRANT, [KEY], { makePatch: () => ({ weight: parseWeight(7) }) }),
   kill: (_member, host) => host.kill(false),
   restart: (_member, host) => {
     host.kill(false)
@@ -89,7 +84,7 @@ async function play(steps: string): Promise<readonly string[]> {
 }
 
 const CASES = [
-  // The client and each decision merge independently.
+  // A rule holds whatever the client does, on either side of a cut.
   ['a register, cut, a host drain, c drain, c register 5', 'host and instance 5'],
   ['a register, cut, a drain, c connect', 'instance 1'],
   ['a register, cut, a drain, c set 7, b register 5', 'instance 7'],
@@ -97,55 +92,27 @@ const CASES = [
   ['a register, a drain, cut, a undrain, c register', 'served 1'],
   ['cut, a register, a drain, c beat', 'instance 1'],
   ['a register, cut, c drain, c kill, a register', 'instance 1'],
-  // A request counts even if it changes nothing on its member.
   ['a register, cut, a drain, c undrain', 'served 1'],
   ['a register, cut, a host drain, c host undrain', 'served 1'],
   ['a register, a drain, cut, a undrain, c drain', 'instance 1'],
-  // A script does not end an operator's drain.
+  // A script does not end an operator's drain, nor the other way round.
   ['a register, cut, a drain, c script drain, c script undrain', 'instance 1'],
-  ['a register, cut, a script drain, c register', 'instance 1'],
-  // Decisions end with their instance, but not with a copy that expires behind a cut.
+  ['a register, cut, a script drain, c undrain', 'instance 1'],
+  // A drain outlasts its instance. An override and `--keep=false` do not.
   ['a register, a drain, cut, a undrain, a deregister, c register', 'served 1'],
   ['a register, a keep, cut, a host undrain, a deregister, a kill, c register', 'served 1'],
-  ['a register, a drain, cut, a undrain, a deregister, c register, c drain', 'instance 1'],
   ['a register, a keep, cut, a deregister, c register', 'host 1'],
   ['a register, cut, a deregister, c drain', 'absent'],
-  ['a register, a drain, a set 7, cut, a deregister, a register', 'served 1'],
-  ['a register, cut, c drain, a deregister, a register', 'served 1'],
-  ['a register, a drain, c kill, silence, a register', 'served 1'],
-  ['a register, cut, a drain, c minute', 'instance 1'],
-  ['a register, cut, c drain, a minute', 'instance 1'],
+  ['a register, a drain, a set 7, cut, a deregister, a register', 'instance 1'],
+  ['a register, a host drain, cut, a deregister, a register', 'served 1'],
+  ['a register, cut, c drain, a deregister, a register', 'instance 1'],
+  ['a register, a drain, c kill, silence, a register', 'instance 1'],
+  // A copy that expires behind a cut ends nothing.
+  ['a register, cut, a drain, a set 7, c minute', 'instance 7'],
+  ['a register, cut, c host drain, a minute', 'host 1'],
   ['a register, a keep, c exempt, b register', 'served 1'],
-  [
-    'a register, a drain, a undrain, c restart, c minute, c forget versions, c script drain',
-    'instance 1',
-  ],
 ] as const
 
 test.each(sampleOf(CASES, 2))('after %s, every member has: %s', async (steps, expected) => {
   expect(await play(steps)).toEqual([expected])
-})
-
-/** Starts a cluster with a drained instance, and returns the first member and its record. */
-async function startDrained() {
-  const { sim } = await startCheckedCluster(3, '30s', 70_000)
-  const member = sim.hosts[0]?.member
-  assert(member?.cluster)
-  await member.naming.register(GRANT, SPEC)
-  await member.naming.drain(GRANT, KEY)
-  const { records } = member.cluster.distro
-  const replica = records.find(REF, KEY)
-  const record = replica && records.recordOf(replica)
-  assert(record)
-  return { sim, member, records, record }
-}
-
-test('a registration outranks a record merged from a member whose clock is ahead', async () => {
-  const { sim, member, records, record } = await startDrained()
-  records.accept([{ ...record, at: record.at + 60_000, decisions: undefined }], 'news')
-  const merged = records.find(REF, KEY)
-  await member.naming.register(GRANT, { ...SPEC, weight: parseWeight(5) })
-  expect(records.find(REF, KEY)?.at).toBeGreaterThan(merged?.at ?? Infinity)
-  await sim.pass(2_000)
-  expect(sim.hosts.map((host) => host.member?.registry.find(REF, KEY)?.weight)).toEqual([5, 5, 5])
 })

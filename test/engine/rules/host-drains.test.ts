@@ -1,19 +1,12 @@
-import { INTERNAL_WRITE, type StoreClient } from '../../../src/engine/store/store-client.ts'
 import { expect, test } from 'vitest'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
-import { keysUnder } from '../../../src/core/store/write.ts'
-import {
-  containsScope,
-  HOST_RULE_PREFIX,
-  hostRuleKey,
-} from '../../../src/core/registry/host-rules.ts'
-import { ADDRESS_RULE_MS } from '../../../src/core/registry/override.ts'
+import { containsScope } from '../../../src/core/registry/rules/scopes.ts'
 import { parseBridgeName } from '../../../src/core/registry/ids.ts'
-import { HOST_MARK } from '../../../src/core/registry/drain-marks.ts'
+import { drain, OWN } from './operator.ts'
 
 const ADMIN = internalGrant({ action: 'drain_hosts' })
 const WEB = toWrite(ref('web'))
@@ -29,42 +22,6 @@ async function pass({ clock }: EngineFixture, ms: number): Promise<void> {
   clock.pass(ms)
   await new Promise((resolve) => setImmediate(resolve))
 }
-
-test('a rule of 0.11.0 expires, and undrains only the instances that came later', async () => {
-  const built = await build()
-  const { naming, hostDrains } = built.member
-  await naming.register(WEB, FIXED)
-  await hostDrains.begin(ADMIN, { ...KEEP, keeps: false })
-  const at = built.clock.wall()
-  const scopes = [{ namespace: '*', group: '*', name: '*' }]
-  const rule = {
-    host: KEEP.host,
-    by: 'ann',
-    at,
-    until: at + ADDRESS_RULE_MS,
-    scopes,
-    addresses: [],
-  }
-  await (built.member.durable as StoreClient).write(INTERNAL_WRITE, () => {
-    return { changes: [{ key: hostRuleKey(rule), value: JSON.stringify(rule) }], outcome: 0 }
-  })
-  await naming.register(toWrite(ref('later')), FIXED)
-  const read = async (one: EngineFixture): Promise<unknown> => [
-    isEnabled(one, 'web', FIXED),
-    isEnabled(one, 'later', FIXED),
-    (await one.store.read(keysUnder(HOST_RULE_PREFIX))).entries.length,
-  ]
-  built.clock.stepWall(ADDRESS_RULE_MS - 100_000)
-  await pass(built, 61_000)
-  expect(await read(built)).toEqual([false, false, 1])
-  await pass(built, 61_000)
-  expect(await read(built)).toEqual([false, true, 0])
-  built.member[Symbol.dispose]()
-  const restarted = await build({ clock: built.clock }, undefined, built.store)
-  await new Promise((resolve) => setImmediate(resolve))
-  await pass(restarted, 1)
-  expect(await read(restarted)).toEqual([false, true, 0])
-})
 
 /** Lets days pass, with a scan of the rules before and after. */
 async function passDays(built: EngineFixture, days: number): Promise<void> {
@@ -117,42 +74,47 @@ test('dns.drain takes a new instance out at once, and a known one after the TTL'
   expect(phases).toEqual(['drained', 'leaving'])
 })
 
-test('an address that an older release has stored as kept is drained until host undrain', async () => {
+test('the drain of an instance ends once its address has had no instance for an hour', async () => {
   const built = await build()
-  const { naming, hostDrains, overrides } = built.member
-  const restart = async (): Promise<unknown> => {
-    await naming.deregister(WEB, BEATING.key)
-    await naming.register(WEB, BEATING)
-    return isEnabled(built, 'web', BEATING)
+  const { naming } = built.member
+  const restartAfter = async (minutes: number): Promise<unknown> => {
+    await naming.deregister(WEB, FIXED.key)
+    await passDays(built, minutes / 1_440)
+    await naming.register(WEB, FIXED)
+    await passDays(built, 30)
+    return isEnabled(built, 'web', FIXED)
   }
-  await restart()
-  // Such an address has an override that disables it and has the mark of a host's drain.
-  const patch = { enabled: false, metadata: new Map([[HOST_MARK, 'true']]) }
-  await overrides.set(WEB, BEATING.key, {
-    scope: 'address',
-    forMs: undefined,
-    makePatch: () => patch,
-  })
-  await overrides.clear(WEB, BEATING.key)
-  expect(await restart()).toBe(false)
-  await hostDrains.end(ADMIN, KEEP.host)
-  expect([isEnabled(built, 'web', BEATING), await restart()]).toEqual([true, true])
+  await naming.register(WEB, FIXED)
+  await drain(built.member, ref('web'), FIXED.key, { coversNacos: true })
+  expect([await restartAfter(55), await restartAfter(55)]).toEqual([false, false])
+  expect(await restartAfter(62)).toBe(true)
 })
 
-test('a drain that 0.6.0 has ended does not return', async () => {
+test('a host stays drained until each of its owners has ended its drain, or one forces it', async () => {
   const built = await build()
-  const { naming, hostDrains, registry } = built.member
-  await naming.register(WEB, BEATING)
-  await hostDrains.begin(ADMIN, { ...KEEP, keeps: false })
-  // 0.6.0 keeps the unknown field when it undrains the instance, and when it then disables it.
-  const after = {
-    ...BEATING,
-    enabled: false,
-    drains: registry.find(ref('web'), BEATING.key)?.drains,
-  }
-  registry.commit([{ kind: 'instance_put', ref: ref('web'), after, reason: 'updated' }])
-  await naming.register(WEB, BEATING)
-  expect(isEnabled(built, 'web', BEATING)).toBe(true)
+  const { naming, hostDrains } = built.member
+  await naming.register(WEB, FIXED)
+  for (const label of [undefined, 'ci', 'backup']) await hostDrains.begin(ADMIN, { ...KEEP, label })
+  const { remaining = [] } = await hostDrains.end(ADMIN, KEEP.host, { ...OWN, label: 'ci' })
+  expect(remaining.map(({ label }) => label)).toEqual([undefined, 'backup'])
+  await hostDrains.end(ADMIN, KEEP.host, OWN)
+  expect(isEnabled(built, 'web', FIXED)).toBe(false)
+  await hostDrains.end(ADMIN, KEEP.host, { isForced: true })
+  expect(isEnabled(built, 'web', FIXED)).toBe(true)
+})
+
+test.for([
+  ['before the drain', []],
+  ['during the drain', [{ ref: ref('dead') }]],
+] as const)('an instance that died %s is awaited: %j', async ([when, awaited]) => {
+  const { naming, hostDrains } = (await build()).member
+  const dies = () => naming.register(toWrite(ref('dead')), { ...BEATING, healthy: false })
+  await naming.register(toWrite(ref('dead')), BEATING)
+  if (when === 'before the drain') await dies()
+  await hostDrains.begin(ADMIN, KEEP)
+  await dies()
+  await hostDrains.begin(ADMIN, KEEP)
+  expect(await hostDrains.endIfReady(ADMIN, KEEP.host, OWN)).toMatchObject({ awaited })
 })
 
 test('an application that replaces its imported instance stays drained', async () => {
@@ -165,26 +127,6 @@ test('an application that replaces its imported instance stays drained', async (
   await built.member.naming.register(WEB, BEATING)
   expect(isEnabled(built, 'web', BEATING)).toBe(false)
 })
-
-test.for([false, true])(
-  'an expired override keeps no service (declared meanwhile: %s)',
-  async (isDeclared) => {
-    const built = await build()
-    const { naming, overrides } = built.member
-    await naming.register(WEB, BEATING)
-    await overrides.set(WEB, BEATING.key, {
-      makePatch: () => ({ enabled: false }),
-      scope: 'address',
-      forMs: 200_000,
-    })
-    if (isDeclared) await naming.services.updateService(WEB, {})
-    await pass(built, 190_000)
-    expect(naming.find(WEB)?.settings.overrides).toHaveLength(1)
-    await pass(built, 20_000)
-    expect(naming.find(WEB)?.settings.overrides).toBeUndefined()
-    expect(naming.find(WEB) !== undefined).toBe(isDeclared)
-  },
-)
 
 test.for([
   [{ name: 'web*' }, { name: 'web-*' }, true],

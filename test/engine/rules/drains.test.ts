@@ -7,6 +7,7 @@ import { instance, ref } from '../../core/registry/build.ts'
 import { IS_LONG } from '../../support/long.ts'
 import { build, find, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
+import { drain, undrain } from './operator.ts'
 
 const ORDERS = ref('orders')
 const ONE = instance(1, { kind: 'persistent' })
@@ -14,7 +15,7 @@ const DRAINING: Metadata = new Map([['dns.drain', 'true']])
 
 async function setUp(ttl: number): Promise<EngineFixture> {
   const built = await build({ answers: { ttl, answers: 0 } })
-  void built.member.naming.register(toWrite(ORDERS), ONE)
+  await built.member.naming.register(toWrite(ORDERS), ONE)
   return built
 }
 
@@ -29,8 +30,8 @@ test.each([
 ])('a drained instance leaves the answers %s', async (_, ttl) => {
   const built = await setUp(ttl)
   const wall = built.clock.wall()
-  const drain = await built.member.naming.drain(toWrite(ORDERS), ONE.key)
-  expect(drain).toEqual({
+  const begun = await drain(built.member, ORDERS, ONE.key)
+  expect(begun).toEqual({
     by: 'operator',
     phase: 'leaving',
     outAt: wall + ttl * 1_000,
@@ -40,35 +41,34 @@ test.each([
   expect(phase(built)).toBe('leaving')
   built.clock.pass(1)
   expect(phase(built)).toBe('drained')
-  expect(find(built.member, ORDERS, ONE)?.drain?.clearAt).toBe(drain?.clearAt)
+  expect(find(built.member, ORDERS, ONE)?.drain?.clearAt).toBe(begun?.clearAt)
 })
 
 test('draining is idempotent and changes neither the times nor the registry', async () => {
   const built = await setUp(30)
-  const first = await built.member.naming.drain(toWrite(ORDERS), ONE.key)
+  const first = await drain(built.member, ORDERS, ONE.key)
   const { revision } = built.member.registry.snapshot
   built.clock.pass(10_000)
-  expect(await built.member.naming.drain(toWrite(ORDERS), ONE.key)).toEqual(first)
+  expect(await drain(built.member, ORDERS, ONE.key)).toEqual(first)
   expect(built.member.registry.snapshot.revision).toBe(revision)
-  expect(await built.member.naming.drain(toWrite(ORDERS), instance(9).key)).toBeUndefined()
 })
 
 test('undrain cancels a pending drain and reverts a completed one', async () => {
   const built = await setUp(30)
-  const { naming, drains } = built.member
-  expect(await naming.undrain(toWrite(ORDERS), ONE.key)).toBe('not_draining')
-  await naming.drain(toWrite(ORDERS), ONE.key)
+  const { drains } = built.member
+  expect(await undrain(built.member, ORDERS, ONE.key)).toBe(false)
+  await drain(built.member, ORDERS, ONE.key)
   expect(drains.drainingCount).toBe(1)
-  expect(await naming.undrain(toWrite(ORDERS), ONE.key)).toBe('undrained')
+  expect(await undrain(built.member, ORDERS, ONE.key)).toBe(true)
   expect(drains.drainingCount).toBe(0)
   built.clock.pass(60_000)
   expect(phase(built)).toBe('in')
-  await naming.drain(toWrite(ORDERS), ONE.key)
+  await drain(built.member, ORDERS, ONE.key)
   built.clock.pass(60_000)
   expect(phase(built)).toBe('drained')
-  expect(await naming.undrain(toWrite(ORDERS), ONE.key)).toBe('undrained')
+  expect(await undrain(built.member, ORDERS, ONE.key)).toBe(true)
   expect(phase(built)).toBe('in')
-  expect(await naming.undrain(toWrite(ORDERS), instance(9).key)).toBe('no_instance')
+  expect(await undrain(built.member, ORDERS, instance(9).key)).toBe(false)
 })
 
 test('metadata starts and ends a drain, also when set by a registration', async () => {
@@ -86,12 +86,12 @@ test('metadata starts and ends a drain, also when set by a registration', async 
   expect(phase(built)).toBe('drained')
 })
 
-test("an operator's drain survives re-registration and ends with the instance", async () => {
+test("an operator's drain outlasts a registration and a restart", async () => {
   const built = await setUp(30)
   const { naming } = built.member
   await naming.patch(toWrite(ORDERS), ONE.key, { metadata: DRAINING })
   built.clock.pass(10_000)
-  expect(await naming.drain(toWrite(ORDERS), ONE.key)).toMatchObject({
+  expect(await drain(built.member, ORDERS, ONE.key)).toMatchObject({
     by: 'operator',
     phase: 'leaving',
   })
@@ -102,14 +102,14 @@ test("an operator's drain survives re-registration and ends with the instance", 
   expect(phase(built)).toBe('drained')
   await naming.deregister(toWrite(ORDERS), ONE.key)
   await naming.register(toWrite(ORDERS), ONE)
-  expect(phase(built)).toBe('in')
+  expect(phase(built)).toBe('drained')
 })
 
 test('a drain from a member whose clock is ahead takes only the TTL', async () => {
   const built = await setUp(30)
   const outAt = millis(built.clock.wall() + 3_600_000)
-  const drain = { by: 'operator', phase: 'leaving', outAt, clearAt: outAt } as const
-  const after = { ...ONE, drain }
+  const begun = { by: 'operator', phase: 'leaving', outAt, clearAt: outAt } as const
+  const after = { ...ONE, metadata: DRAINING, drain: begun }
   built.member.registry.commit([{ kind: 'instance_put', ref: ORDERS, after, reason: 'updated' }])
   built.clock.pass(29_999)
   expect(phase(built)).toBe('leaving')
@@ -125,18 +125,19 @@ test('undrain also removes the drain metadata', async () => {
     ['dns.drain', 'true'],
   ])
   await naming.patch(toWrite(ORDERS), ONE.key, { metadata })
-  await naming.undrain(toWrite(ORDERS), ONE.key)
+  await undrain(built.member, ORDERS, ONE.key)
   expect(find(built.member, ORDERS, ONE)?.metadata).toEqual(new Map([['zone', 'a']]))
 })
 
 test('a drain timer does not apply to the next instance at the same address', async () => {
   const built = await setUp(30)
   const { naming } = built.member
-  await naming.drain(toWrite(ORDERS), ONE.key)
+  await drain(built.member, ORDERS, ONE.key)
   built.clock.pass(20_000)
   await naming.deregister(toWrite(ORDERS), ONE.key)
+  await undrain(built.member, ORDERS, ONE.key)
   await naming.register(toWrite(ORDERS), ONE)
-  await naming.drain(toWrite(ORDERS), ONE.key)
+  await drain(built.member, ORDERS, ONE.key)
   built.clock.pass(29_999)
   expect(phase(built)).toBe('leaving')
   built.clock.pass(1)
@@ -154,10 +155,10 @@ test('a drain waits for the old TTL if it was lowered recently', async () => {
   await withTtl(5)
   built.clock.pass(100_000)
   const wall = built.clock.wall()
-  expect((await naming.drain(toWrite(ORDERS), ONE.key))?.outAt).toBe(wall + 500_000)
-  await naming.undrain(toWrite(ORDERS), ONE.key)
+  expect((await drain(built.member, ORDERS, ONE.key))?.outAt).toBe(wall + 500_000)
+  await undrain(built.member, ORDERS, ONE.key)
   built.clock.pass(500_000)
-  expect((await naming.drain(toWrite(ORDERS), ONE.key))?.outAt).toBe(built.clock.wall() + 5_000)
+  expect((await drain(built.member, ORDERS, ONE.key))?.outAt).toBe(built.clock.wall() + 5_000)
 })
 
 test("a drain respects the namespace's TTL", async () => {
@@ -165,23 +166,23 @@ test("a drain respects the namespace's TTL", async () => {
   const namespaces = new Map([[shop.namespace, { ttl: 60 }]])
   const built = await build({ answers: { ttl: 1, answers: 0, namespaces } })
   await built.member.naming.register(toWrite(shop), ONE)
-  expect((await built.member.naming.drain(toWrite(shop), ONE.key))?.outAt).toBe(
+  expect((await drain(built.member, shop, ONE.key))?.outAt).toBe(
     built.clock.wall() + 60_000,
   )
 })
 
 test('a process stall postpones the time at which caches are clear', async () => {
   const built = await setUp(30)
-  const drain = await built.member.naming.drain(toWrite(ORDERS), ONE.key)
+  const begun = await drain(built.member, ORDERS, ONE.key)
   built.clock.stall(100_000)
   built.clock.pass(1)
   expect(phase(built)).toBe('drained')
-  expect(find(built.member, ORDERS, ONE)?.drain?.clearAt).toBe((drain?.clearAt ?? 0) + 70_000)
+  expect(find(built.member, ORDERS, ONE)?.drain?.clearAt).toBe((begun?.clearAt ?? 0) + 70_000)
 })
 
 test('a stopped member no longer advances drains', async () => {
   const built = await setUp(30)
-  await built.member.naming.drain(toWrite(ORDERS), ONE.key)
+  await drain(built.member, ORDERS, ONE.key)
   built.member[Symbol.dispose]()
   built.clock.pass(60_000)
   expect(phase(built)).toBe('leaving')
@@ -193,7 +194,7 @@ test('an instance records when its state last changed', async () => {
   const sample = instance(1)
   const since = (): number => (find(built.member, ORDERS, sample)?.since ?? 0) - start
   const start = built.clock.wall()
-  const steps: readonly (readonly [string, () => void, number])[] = [
+  const steps: readonly (readonly [string, () => unknown, number])[] = [
     ['registered', () => naming.register(toWrite(ORDERS), sample), 1_000],
     ['again', () => naming.register(toWrite(ORDERS), sample), 1_000],
     ['another weight', () => patch({ weight: parseWeight(3) }), 1_000],
@@ -201,15 +202,15 @@ test('an instance records when its state last changed', async () => {
     ['enabled', () => patch({ enabled: true }), 5_000],
     ['weight 0', () => patch({ weight: parseWeight(0) }), 6_000],
     ['weight 1', () => patch({ weight: parseWeight(1) }), 7_000],
-    ['draining', () => void naming.drain(toWrite(ORDERS), sample.key), 8_000],
+    ['draining', () => drain(built.member, ORDERS, sample.key), 8_000],
     ['drained', () => undefined, 9_000],
-    ['undrained', () => void naming.undrain(toWrite(ORDERS), sample.key), 10_000],
+    ['undrained', () => undrain(built.member, ORDERS, sample.key), 10_000],
   ]
   const patch = (what: Partial<Instance>): void =>
     void naming.patch(toWrite(ORDERS), sample.key, what)
   for (const [what, step, at] of steps) {
     built.clock.pass(1_000)
-    step()
+    await step()
     expect([what, since()]).toEqual([what, at])
   }
   // The last heartbeat was at 10 s, so the instance is unhealthy 15 s later and removed 30 s later.
@@ -233,8 +234,8 @@ test.runIf(IS_LONG)('remembers lowered TTLs for only the latest 10,000 services'
   }
   const delayOf = async (name: string): Promise<number> => {
     await naming.register(toWrite(ref(name)), ONE)
-    const drain = await naming.drain(toWrite(ref(name)), ONE.key)
-    return (drain?.outAt ?? 0) - built.clock.wall()
+    const begun = await drain(built.member, ref(name), ONE.key)
+    return (begun?.outAt ?? 0) - built.clock.wall()
   }
   for (let i = 0; i <= 10_000; i++) await lower(`s${i}`)
   expect(await delayOf('s10000')).toBe(600_000)

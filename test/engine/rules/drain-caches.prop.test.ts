@@ -15,6 +15,7 @@ import { runCount } from '../../support/long.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { MemoryStore } from '../memory-store.ts'
 import { toWrite } from '../grants.ts'
+import { drain } from './operator.ts'
 
 const ORDERS = ref('orders')
 const GOING = instance(1, { kind: 'persistent' })
@@ -101,11 +102,11 @@ test('no cache holds a drained instance after the reported clearAt time', () => 
       }
       for (const resolver of caches) clock.at(resolver.asksAt, () => query(resolver))
       clock.pass(drainAt)
-      const drain = await member.naming.drain(toWrite(ORDERS), GOING.key)
+      const begun = await drain(member, ORDERS, GOING.key)
       expect(dns.query('orders.nacos').answers[0]?.ttl).toBeLessThanOrEqual(DRAINING_TTL)
       clock.pass(200_000)
       expect(dns.lookup('_all.orders.nacos')).toBe('10.0.0.2')
-      expect(heldUntil).toBeLessThanOrEqual(drain?.clearAt ?? 0)
+      expect(heldUntil).toBeLessThanOrEqual(begun?.clearAt ?? 0)
       member[Symbol.dispose]()
     }),
     { numRuns: runCount(200, 15) },

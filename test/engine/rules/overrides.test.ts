@@ -2,10 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { connectionId, parseWeight, type ConnectionId } from '../../../src/core/registry/ids.ts'
 import type { Instance, InstancePatch, Metadata } from '../../../src/core/registry/instance.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
-import type { InstanceOverrideRequest } from '../../../src/engine/naming/overrides.ts'
+import type { InstanceOverrideRequest } from '../../../src/engine/rules/overrides.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, find, type EngineFixture } from '../build.ts'
-import { ofKind, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { MemoryStore } from '../memory-store.ts'
@@ -27,11 +26,11 @@ function overrideRequest(
   patch: InstancePatch,
   more: Partial<InstanceOverrideRequest> = {},
 ): InstanceOverrideRequest {
-  return { makePatch: () => patch, scope: 'instance', forMs: undefined, ...more }
+  return { makePatch: () => patch, ...more }
 }
 
 async function set(member: Engine, ...args: Parameters<typeof overrideRequest>): Promise<unknown> {
-  return member.overrides.set(toWrite(ORDERS, '10.9.9.9'), REPORTED.key, overrideRequest(...args))
+  return member.overrides.set(toWrite(ORDERS, '10.9.9.9'), [REPORTED.key], overrideRequest(...args))
 }
 
 const fieldsOf = (member: Engine): readonly unknown[] => {
@@ -104,9 +103,9 @@ const merged = (fields: object): Partial<InstanceOverrideRequest> => ({
   makePatch: ({ metadata }) => ({ metadata: new Map([...metadata, ...metadataOf(fields)]) }),
 })
 
-/** Changes the instance as PUT and the console do. */
+/** Changes the instance as Nacos' PUT does. */
 async function put(member: Engine, patch: InstancePatch): Promise<void> {
-  await member.overrides.patch(toWrite(ORDERS), REPORTED.key, () => patch)
+  await member.naming.patchMany(toWrite(ORDERS), [REPORTED.key], () => patch)
 }
 
 describe('each overridden field expires separately', () => {
@@ -127,7 +126,7 @@ describe('each overridden field expires separately', () => {
     expect(fieldsOf(member)[0]).toBe('forMs' in terms ? 1 : 2)
   })
 
-  test('even if PUT or the console changes another field', async () => {
+  test('even if a PUT changes another field', async () => {
     const { member, clock } = await build()
     hold(member, FIRST)
     await set(member, { enabled: false }, { forMs: HOUR })
@@ -156,7 +155,7 @@ describe('each overridden field expires separately', () => {
     const { member, clock } = await build()
     void member.naming.register(toWrite(ORDERS), REPORTED)
     await set(member, { enabled: false }, { forMs: HOUR })
-    await set(member, HALF, { scope: 'address' })
+    await set(member, HALF, { isForAddress: true })
     replace(member)
     expect(fieldsOf(member)).toEqual([0.5, false, PLAIN[2]])
     clock.pass(HOUR)
@@ -172,7 +171,7 @@ describe('an override ends', () => {
     await turn()
     hold(first.member, FIRST)
     await set(first.member, HALF, { forMs: HOUR })
-    const second = await build({}, new MemoryEphemeralStore(copy.entries))
+    const second = await build({}, new MemoryEphemeralStore(copy.entries), first.store)
     await turn()
     for (const { member, clock } of [first, second]) {
       hold(member, SECOND)
@@ -209,14 +208,16 @@ describe('an override ends', () => {
       ({ member }: EngineFixture) => void member.naming.deregister(toWrite(ORDERS), REPORTED.key),
     ],
     ['misses heartbeats for too long', ({ clock }: EngineFixture) => clock.pass(62_000)],
-  ])('with its instance: when the client %s, the next instance is unaffected', async (_, go) => {
+  ])('with its instance: when the client %s, the next instance is only offline', async (_, go) => {
     const built = await build()
     void built.member.naming.register(toWrite(ORDERS), REPORTED)
     await set(built.member, { ...HALF, enabled: false, metadata: metadataOf({ zone: 'b' }) })
     go(built)
     expect(find(built.member, ORDERS, REPORTED)).toBeUndefined()
+    built.clock.pass(1)
     void built.member.naming.register(toWrite(ORDERS), REPORTED)
-    expect(fieldsOf(built.member)).toEqual(PLAIN)
+    expect(fieldsOf(built.member)).toEqual([1, false, PLAIN[2]])
+    expect(built.member.rules.list(toWrite(ORDERS))).toHaveLength(1)
   })
 })
 
@@ -230,7 +231,7 @@ describe('an override of an address', () => {
   test('also applies to the next instance at that address until it expires', async () => {
     const { member, clock } = await build()
     void member.naming.register(toWrite(ORDERS), REPORTED)
-    await set(member, { enabled: false }, { scope: 'address', forMs: HOUR })
+    await set(member, { enabled: false }, { isForAddress: true, forMs: HOUR })
     replace(member)
     expect(fieldsOf(member)).toEqual([1, false, { version: '2', zone: 'a' }])
     expect(find(member, ORDERS, REPORTED)?.override).toMatchObject({
@@ -247,7 +248,7 @@ describe('an override of an address', () => {
   test('ends for the instance and the address at once', async () => {
     const { member } = await build()
     void member.naming.register(toWrite(ORDERS), REPORTED)
-    await set(member, HALF, { scope: 'address' })
+    await set(member, HALF, { isForAddress: true })
     expect(await member.overrides.clear(toWrite(ORDERS), REPORTED.key)).toBe('ended')
     expect(fieldsOf(member)).toEqual(PLAIN)
     replace(member)
@@ -260,7 +261,7 @@ describe('an override of an address', () => {
   ])('ends only for the fields later changed by %s', async (_, change) => {
     const { member } = await build()
     void member.naming.register(toWrite(ORDERS), REPORTED)
-    await set(member, { ...HALF, enabled: false }, { scope: 'address' })
+    await set(member, { ...HALF, enabled: false }, { isForAddress: true })
     await change(member)
     expect(fieldsOf(member)).toEqual([0.5, ...PLAIN.slice(1)])
     replace(member)
@@ -272,7 +273,7 @@ describe('an override of an address', () => {
     const before = await build({}, new MemoryEphemeralStore(), store)
     await turn()
     void before.member.naming.register(toWrite(ORDERS), REPORTED)
-    await set(before.member, HALF, { scope: 'address' })
+    await set(before.member, HALF, { isForAddress: true })
     const { member, clock } = await build({}, new MemoryEphemeralStore(), store)
     await turn()
     void member.naming.register(toWrite(ORDERS), REPORTED)
@@ -281,41 +282,37 @@ describe('an override of an address', () => {
     expect(ends).toEqual([['weight', clock.wall() + 7 * 24 * HOUR]])
   })
 
-  test('has a size limit per service', async () => {
+  test('has a size limit', async () => {
     const { member } = await build()
-    const long = { metadata: metadataOf({ text: 'x'.repeat(8_000) }) }
-    const outcomes: string[] = []
-    for (let n = 1; n <= 14; n++) {
-      const target = instance(n)
-      void member.naming.register(toWrite(ORDERS), target)
-      const done = member.overrides.set(
-        toWrite(ORDERS),
-        target.key,
-        overrideRequest(long, { scope: 'address' }),
-      )
-      outcomes.push(
-        await done.then(
-          () => 'set',
-          ({ code }: { code: string }) => code,
-        ),
-      )
+    void member.naming.register(toWrite(ORDERS), REPORTED)
+    // Each rule removes a key, so the instance's own metadata stays small.
+    const setKeys = async (round: number): Promise<void> => {
+      const keys = Array.from({ length: 30 }, (_, i) => [`${round}-${i}-${'x'.repeat(200)}`, 'v'])
+      await member.naming.register(toWrite(ORDERS), { ...REPORTED, metadata: new Map(keys as never) })
+      await set(member, { metadata: new Map() }, { isForAddress: true })
     }
-    expect(outcomes.slice(-3)).toEqual(['set', 'too_large', 'too_large'])
+    const fill = async (): Promise<void> => {
+      for (let round = 0; round < 40; round++) await setKeys(round)
+    }
+    await expect(fill()).rejects.toThrow('must not exceed 200000 characters')
   })
 })
 
-test('an override replicates with its instance, so the client can use any member', async () => {
-  const there = await startClustered({ name: 'c' })
-  const here = await startClustered()
-  void here.member.naming.register(toWrite(ORDERS), REPORTED)
-  await set(here.member, HALF, { forMs: HOUR })
-  here.clock.pass(100)
-  for (const message of ofKind(here.sent, 'records')) there.deliver(message)
-  here.member[Symbol.dispose]()
-  void there.member.naming.register(toWrite(ORDERS), REPORTED)
-  expect(fieldsOf(there.member)).toEqual([0.5, ...PLAIN.slice(1)])
-  there.clock.pass(HOUR)
-  void there.member.naming.register(toWrite(ORDERS), REPORTED)
-  expect(fieldsOf(there.member)).toEqual(PLAIN)
-  there.member[Symbol.dispose]()
+test("a PUT that sends an override's value back does not make it the instance's own", async () => {
+  const { member, clock } = await build()
+  hold(member, FIRST)
+  await set(member, HALF, { forMs: HOUR })
+  await put(member, { ...HALF, metadata: metadataOf({ version: '3' }) })
+  clock.pass(HOUR)
+  expect(fieldsOf(member)).toEqual([1, true, { version: '3' }])
+})
+
+test("a stop hook's PUT makes no rule, and ends with the registration", async () => {
+  const { member, clock } = await build()
+  void member.naming.register(toWrite(ORDERS), REPORTED)
+  await put(member, { enabled: false })
+  expect([fieldsOf(member)[1], member.rules.list(toWrite(ORDERS))]).toEqual([false, []])
+  clock.pass(1)
+  replace(member)
+  expect(fieldsOf(member)).toEqual(PLAIN)
 })

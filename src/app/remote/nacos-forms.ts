@@ -15,6 +15,7 @@ import type {
   RawSelector,
   RawService,
 } from './nacos-responses.ts'
+import { formatAddress } from '../../kernel/address.ts'
 
 export interface RemoteConfigName {
   readonly tenant: string
@@ -173,6 +174,17 @@ export function countHealthyEphemeral(json: unknown): number {
   return asObjects<RawInstance>(json).filter(({ ephemeral, healthy, metadata }) => {
     return ephemeral !== false && healthy === true && !(ORIGIN_KEY in asObject(metadata))
   }).length
+}
+
+/**
+ * Returns the addresses of the ephemeral instances that are offline or have the weight 0. Nacos
+ * does not push the former to subscribers, so only its admin lists show them, and a bridge cannot.
+ */
+export function listWithdrawnEphemeral(hosts: readonly RawInstance[]): readonly string[] {
+  return hosts
+    .filter(({ ephemeral, metadata }) => ephemeral !== false && !(ORIGIN_KEY in asObject(metadata)))
+    .filter(({ enabled, weight }) => enabled === false || weight === 0)
+    .map(({ ip, port }) => formatAddress(asString(ip), Number(port)))
 }
 
 function metadataOf({ metadata }: RawService | RawCluster): string {

@@ -86,6 +86,14 @@ export class ImportReport {
     this.#warnings.add(warning)
   }
 
+  /** Warns about an ephemeral instance that an operator may have taken out of traffic in Nacos. */
+  warnOfWithdrawn(service: string, address: string): void {
+    this.warn(
+      `instance ${address} of ${service} is offline in Nacos, or has the weight 0. ` +
+        'It may get traffic once it registers in Cairn. Keep it stopped, or first drain its host',
+    )
+  }
+
   /** Warns about an item that only the destination has, because the import deletes nothing. */
   warnOfSurplus(item: string, remedy: string): void {
     this.warn(`${item} is in Cairn but not in Nacos. If it is obsolete, remove it with ${remedy}`)

@@ -14,6 +14,7 @@ import {
   isChecked,
   namespaceForm,
   sortedJson,
+  listWithdrawnEphemeral,
   type RemoteConfigName,
 } from '../../remote/nacos-forms.ts'
 import { isCairn, NacosV1, openNacos, type NacosReadApi } from '../../remote/nacos-http.ts'
@@ -339,6 +340,8 @@ class Importer {
       tally.persistent = instances.length
       tally.ephemeral = desired.ephemeral
       if (ephemeralCount > 0) this.report.skipEphemeral(path, ephemeralCount)
+      for (const address of listWithdrawnEphemeral(desired.hosts))
+        this.report.warnOfWithdrawn(path, address)
       if (this.cairnSource !== undefined) await checkCopyable(this.cairnSource, name)
       const copied = isDeclared(desired) || instances.length > 0 ? desired : undefined
       const existing = await this.#target.service(name)

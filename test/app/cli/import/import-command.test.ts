@@ -93,6 +93,22 @@ describe.each([2, 3] as const)('Nacos %i', (version) => {
     })
   })
 
+  test('has its ephemeral instances named if they are offline or have the weight 0', async () => {
+    await using nacos = new FakeNacos(version)
+    const usual = { port: 80, clusterName: 'c1', healthy: true, ephemeral: true, metadata: {} }
+    nacos.contents.services.set('db', [
+      { ...usual, ip: '10.1.0.1', weight: 1, enabled: true },
+      { ...usual, ip: '10.1.0.2', weight: 1, enabled: false },
+      { ...usual, ip: '10.1.0.3', weight: 0, enabled: true },
+      { ...usual, ip: '10.1.0.4', weight: 1, enabled: false, ephemeral: false },
+    ])
+    const output = await importNacos({ url: await nacos.listen(), ...LOGIN })
+    expect(JSON.stringify(output).match(/\S+(?= of dev\/G@@db is offline)/g)).toEqual([
+      '10.1.0.2:80',
+      '10.1.0.3:80',
+    ])
+  })
+
   test('has its users, passwords, roles and permissions imported on request', async () => {
     await using nacos = new FakeNacos(version)
     const flags = { url: await nacos.listen(), users: 'true', ...LOGIN }

@@ -36,6 +36,7 @@ const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   primary_drained: ['The primary is drained'],
   no_replica: ['No replica'],
   contested: ['Several servers claim primary'],
+  only_zero_share: ['Only a version at 0% is healthy'],
   only_superseded: ['Only a former primary is left'],
   roles_unknown: ['Database roles are unknown'],
   down_at_source: ['Down in the source registry'],

@@ -74,6 +74,7 @@ groups:
             {{- else if eq $reason "never_healthy" }} no instance has passed its first check
             {{- else if eq $reason "expired" }} the last instance stopped sending heartbeats
             {{- else if eq $reason "in_demand" }} all instances are gone, but clients still use the name
+            {{- else if eq $reason "only_zero_share" }} the split gives 0% to the only healthy instances
             {{- else if eq $reason "no_primary" }} no server is confirmed as the primary
             {{- else if eq $reason "primary_drained" }} the primary is drained or disabled
             {{- else if eq $reason "no_replica" }} no healthy server is confirmed as a replica

@@ -55,6 +55,9 @@ const ENGLISH: Sentences = {
   check_target_shared: ({ name, instance, checkTarget }) =>
     `${name} would give traffic to ${instance}, but another instance can pass its check at ` +
     `${checkTarget}. Give each instance its own port in the metadata health.port.`,
+  cluster_excluded: ({ name, clusters = [], subscribers = [] }) =>
+    `The routing of ${name} would leave out the cluster ${clusters.join(', ')}. If a subscriber ` +
+    `such as ${subscribers.join(', ')} asks only for that cluster, set nacos_routing = false.`,
 }
 
 const CHINESE: Sentences = {
@@ -98,6 +101,9 @@ const CHINESE: Sentences = {
   check_target_shared: ({ name, instance, checkTarget }) =>
     `${name} 将把流量分给 ${instance}，但它在 ${checkTarget} 上的健康检查可能由另一个实例通过。` +
     '请在元数据 health.port 中为每个实例指定各自的检查端口。',
+  cluster_excluded: ({ name, clusters = [], subscribers = [] }) =>
+    `${name} 的路由将排除集群 ${clusters.join('、')}。` +
+    `如果订阅者（如 ${subscribers.join('、')}）只请求该集群，请设置 nacos_routing = false。`,
 }
 
 const ENGLISH_TRIALS: TrialSentences = {

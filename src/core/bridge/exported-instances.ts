@@ -1,12 +1,15 @@
 import { DRAIN_KEY, withoutClosed, type Instance } from '../registry/instance.ts'
 import { instanceAddress } from './address.ts'
 import { ORIGIN_KEY, isOnline, type RemoteInstance } from './remote-instance.ts'
-import { routingOf } from '../registry/routing.ts'
+import { routingOf, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { withoutDuplicates } from '../routing/duplicates.ts'
 import { INSTANCE_STATUS, isTakenOut } from '../routing/instance-status.ts'
 import { listedInstance, listedInstances } from '../routing/listed-instances.ts'
-import { trafficOf } from '../routing/traffic.ts'
+import { trafficOf, withShares } from '../routing/traffic.ts'
+import { followsRouting } from '../routing/routed-list.ts'
+import { withFinishedDrains } from '../routing/impact.ts'
+import { withSplitWeights } from '../routing/split-weights.ts'
 
 /** A local instance in the form in which it is registered in the remote registry. */
 export type ExportedInstance = Omit<RemoteInstance, 'times' | 'persistent' | 'verdict'>
@@ -65,12 +68,34 @@ export function selectExports({
 }
 
 /**
- * Returns a service's instances as Nacos clients see them. If the service's name routes by role,
- * the instances that it does not return ask to be drained, so that a remote Cairn omits them too.
+ * Returns the instances that Cairn's own Nacos clients get, so that the clients of the remote
+ * registry follow the same routing. `isAlone` says that it lists nothing but this server's
+ * exports for the service.
  */
-export function exportableInstances(service: RegistryService): readonly Instance[] {
+export function exportableInstances(
+  service: RegistryService,
+  isAlone: boolean,
+): readonly Instance[] {
   const { route } = routingOf(service.settings)
-  if (!route.isByRole) return listedInstances(service)
+  if (route.isByRole) return markOtherRoles(service, route)
+  if (!followsRouting(service)) return listedInstances(service)
+  // A drain ends an export at once, so the routing must not count on a leaving instance.
+  const traffic = trafficOf(withFinishedDrains(service), route, true)
+  // The weights of a split go up to 9,973. Beside them, an instance that has registered in the
+  // remote registry with a weight of 1 would get next to nothing.
+  const weighs = route.split.length > 0 && isAlone
+  const weights = weighs ? withSplitWeights(traffic.chosen, withShares(traffic)) : traffic.chosen
+  // Only the weight is taken over. With its mark, a remote Cairn would restore the own weight.
+  return Array.from(traffic.chosen, (instance, i) => {
+    return { ...listedInstance(service, instance), weight: weights[i]?.weight ?? instance.weight }
+  })
+}
+
+/**
+ * Returns all instances of a service whose name routes by role. Those that the name does not return
+ * ask to be drained, so that a remote Cairn omits them too.
+ */
+function markOtherRoles(service: RegistryService, route: Route): readonly Instance[] {
   const { excluded } = trafficOf(service, route, false).plan
   const open = [...withoutClosed(service.instances.list)]
   const takesTraffic = (instance: Instance): boolean =>

@@ -129,11 +129,9 @@ function selectRouted(
   service: RegistryService,
   { clusters, healthyOnly, isForScript = false, failOpen = true }: InstanceListQuery,
 ): ClientList {
-  const routed = listRouted(service, failOpen)
-  const instances = inClusters(routed.instances, clusters)
+  const { instances, isProtectedNow } = listRouted(service, failOpen, clusters)
   const mayProtect = !healthyOnly || service.settings.protectThreshold > 0
-  if (instances.length > 0)
-    return { instances, isProtectedNow: routed.isProtectedNow && mayProtect }
+  if (instances.length > 0) return { instances, isProtectedNow: isProtectedNow && mayProtect }
   const all = inClusters(withoutDuplicates(listedInstances(service)), clusters)
   const offered = all.filter(isOfferedToClients)
   const excluded =

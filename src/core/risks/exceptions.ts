@@ -77,6 +77,7 @@ export type Exception =
   | 'retirement'
   | 'ended_canary'
   | 'unknown_role'
+  | 'unknown_filter'
   | 'not_working'
 
 type Applies = (risk: Risk['kind'], change: ChangeKind, facts: RiskFacts) => boolean
@@ -107,6 +108,8 @@ const EXCEPTIONS: readonly (readonly [Exception, Applies])[] = [
   ['ended_canary', (risk, _, facts) => risk === 'no_healthy_instance' && facts.losesZeroShare],
   // Cairn learns the roles only with the first checks after the change.
   ['unknown_role', (risk, _, facts) => risk === 'no_healthy_instance' && facts.awaitsRoles],
+  // Cairn cannot see whether a subscriber filters by cluster, and most do not.
+  ['unknown_filter', (risk) => risk === 'cluster_excluded'],
   // Nothing gets worse. That includes pruning a service whose instances are all drained.
   // Writes to a replica are worse than a database's name without an answer, though.
   ['not_working', (risk, _change, facts) => !facts.works && risk !== 'writes_to_replica'],

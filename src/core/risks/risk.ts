@@ -19,6 +19,7 @@ export interface Risk {
     | 'primary_removed'
     | 'writes_to_replica'
     | 'check_target_shared'
+    | 'cluster_excluded'
   readonly name: string
   /**
    * The name at which an alias ends, the wildcard or zone file that would be hidden, or the zone
@@ -35,6 +36,8 @@ export interface Risk {
   readonly instance?: string | undefined
   /** For `check_target_shared`, the address at which that instance and another are checked. */
   readonly checkTarget?: string | undefined
+  /** For `cluster_excluded`, up to five clusters that the routing would leave out. */
+  readonly clusters?: readonly string[] | undefined
   /** The site whose clients are affected, if the others are not. */
   readonly site?: string | undefined
   /** The record types that the name would lose. */
@@ -47,7 +50,10 @@ export interface Risk {
   readonly lastClient?: string | undefined
   /** For `name_in_use`, up to ten services that run on the clients. Only for administrators. */
   readonly callingServices?: readonly string[] | undefined
-  /** For `has_subscribers`, some of the Nacos clients, such as `10.0.0.9 (gateway)`. */
+  /**
+   * For `has_subscribers` and `cluster_excluded`, some of the Nacos clients, such as
+   * `10.0.0.9 (gateway)`.
+   */
   readonly subscribers?: readonly string[] | undefined
   /** True if the server refuses the change until the caller accepts this name. */
   readonly refuses?: true | undefined

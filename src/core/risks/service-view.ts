@@ -66,6 +66,14 @@ export interface ServiceAnswer {
   readonly targets: readonly string[]
 }
 
+/** What narrows the answer of a client to one cluster. */
+interface Caller {
+  /** The label of the cluster that the client asks for. */
+  readonly cluster?: string | undefined
+  /** The site to which the client's locality restricts it. */
+  readonly site?: string | undefined
+}
+
 type Holder = Pick<ServiceAnswer, 'service' | 'extraName'>
 
 /** Resolves names in the service zone, as they would be after some services have changed. */
@@ -110,20 +118,17 @@ export class ServiceView {
         configuredLocality(holder.service, this.#sources.policy) === 'only' &&
         cluster === undefined &&
         !prefixes.includes('_all')
-      const isSelected = (instance: Instance): boolean => {
-        if (cluster !== undefined) return encodeLabel(instance.cluster, 'cluster') === cluster
-        return !isLocalOnly || site === undefined || siteOf(instance) === site
-      }
-      return { ...this.#answer(holder, isSelected, apex), isLocalOnly }
+      const caller = { cluster, site: isLocalOnly ? site : undefined }
+      return { ...this.#answer(holder, caller, apex), isLocalOnly }
     })
   }
 
   #answer(
     { service, extraName }: Holder,
-    isSelected: (instance: Instance) => boolean,
+    caller: Caller,
     apex: string,
   ): Omit<ServiceAnswer, 'isLocalOnly'> {
-    const healthy = listHealthyAnswer(service, extraName, isSelected)
+    const healthy = listHealthyAnswer(service, extraName, caller)
     const { v4, v6 } = mergeByAddress(healthy, usesMetadataIPv6(service.settings))
     const addressTypes = [...(v4.length > 0 ? [TYPE.A] : []), ...(v6.length > 0 ? [TYPE.AAAA] : [])]
     const hosts = healthy.map(({ ip }) => hostTargetOf(ip))
@@ -165,14 +170,23 @@ export class ServiceView {
 export function listHealthyAnswer(
   service: RegistryService,
   extraName: string | undefined,
-  isSelected?: (instance: Instance) => boolean,
+  { cluster, site }: Caller = {},
 ): readonly Instance[] {
   const route = routeOf(service, extraName)
   const drained = withFinishedDrains(service)
-  const whole = trafficOf(drained, route, false)
-  const { chosen } = isSelected
-    ? trafficAtSite(whole, drained.instances.list.filter(isSelected))
-    : whole
+  const { list } = drained.instances
+  const asked =
+    cluster === undefined
+      ? list
+      : list.filter((one) => encodeLabel(one.cluster, 'cluster') === cluster)
+  const traffic = trafficOf(drained, route, false, asked)
+  const { chosen } =
+    site === undefined
+      ? traffic
+      : trafficAtSite(
+          traffic,
+          asked.filter((one) => siteOf(one) === site),
+        )
   return chosen.filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
 }
 

@@ -72,7 +72,7 @@ export function findLiftedZeroShares(
     if (former === undefined || isStaged(former)) continue
     if (versionKeys.some((key) => former.metadata.get(key) !== instance.metadata.get(key))) continue
     if (!hasZeroShare(former, planBefore) || answering.has(former.key)) continue
-    // If the part keeps its 0%, it answers only as the last resort, which `empty_share` reports.
+    // A remainder that keeps its 0% answers only as the last resort, which `empty_share` reports.
     if (routeAfter.split.length > 0 && hasZeroShare(instance, planAfter)) continue
     const part = routeBefore.split[partOf(former, planBefore)]
     const isOnPurpose =

@@ -48,11 +48,12 @@ export function lacksSourceRoles(service: RegistryService, route: Route): boolea
 export function findWithheld(
   service: RegistryService,
   route: Route,
+  instances: readonly Instance[],
 ): ReadonlyMap<Instance, number> | undefined {
   if (importsOf(service) === undefined) return undefined
   const label = labelOf(service, route)
   const withheld = new Map<Instance, number>()
-  for (const instance of service.instances.list) {
+  for (const instance of instances) {
     const status = statusUnder(route, label, verdictOf(instance) ?? {})
     if (!isHealthy(status)) withheld.set(instance, status)
   }

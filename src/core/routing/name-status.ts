@@ -285,6 +285,8 @@ function findOutageReason(
   if (isPrimaryDrained) return 'primary_drained'
   if (active.some((instance) => roleOf(instance) === 'superseded')) return 'only_superseded'
   if (routed.some((instance) => isHealthy(statusOf(instance)))) return 'no_address'
+  if (active.some((each) => excluded.get(each) === INSTANCE_STATUS.ZERO_SHARE))
+    return 'only_zero_share'
   if (roles.length > 0) return roles.includes('primary') ? 'no_primary' : 'no_replica'
   if (route.isImported === true || active.some(({ healthy }) => healthy)) return 'down_at_source'
   return active.length > 0 ? 'all_unhealthy' : 'no_match'

@@ -31,6 +31,7 @@ export const REASON_ALERTS: Readonly<Record<StatusReason, ReasonAlert | undefine
   never_healthy: DOWN,
   expired: DOWN,
   in_demand: DOWN,
+  only_zero_share: DOWN,
   no_primary: DOWN,
   primary_drained: DOWN,
   no_replica: DOWN,

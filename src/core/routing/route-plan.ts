@@ -29,8 +29,8 @@ export interface RouteInput<Item> {
 }
 
 /**
- * The outcome of a route for one DNS name. It applies to all record types, clusters and data
- * centres, so no selector or client location can reach an excluded instance.
+ * The outcome of a route for one DNS name. It applies to all record types and data centres, so no
+ * protocol or client location can reach an excluded instance.
  */
 export interface RoutePlan<Item> extends RouteInput<Item> {
   /** Index of the step that answers, or −1 if no step has a healthy instance. */
@@ -42,16 +42,20 @@ export interface RoutePlan<Item> extends RouteInput<Item> {
 const NONE_EXCLUDED: ReadonlyMap<never, number> = new Map<never, number>()
 const NO_ROLE = (): undefined => undefined
 
-/** Plans one of a service's routes. `failOpen` is the server's setting. */
+/**
+ * Plans one of a service's routes for `instances`, which are all or some of the service's.
+ * `failOpen` is the server's setting.
+ */
 export function planServiceRoute(
   service: RegistryService,
   route: Route,
   failOpen: boolean,
+  instances: readonly Instance[],
 ): RoutePlan<Instance> {
-  const { instances, settings } = service
+  const { settings } = service
   const roles = route.isByRole ? allRolesOf(service) : undefined
-  const withheld = findWithheld(service, route)
-  const offered = withheld ? instances.list.filter((item) => !withheld.has(item)) : instances.list
+  const withheld = findWithheld(service, route, instances)
+  const offered = withheld ? instances.filter((item) => !withheld.has(item)) : instances
   const plan = planRoute(offered, {
     route,
     protectThreshold: settings.protectThreshold,
@@ -102,16 +106,17 @@ export function planRoute<Item extends Routable>(
     const { protectThreshold, failOpen } = input
     return { route, protectThreshold, failOpen, statusOf, roleOf, step: 0, excluded: NONE_EXCLUDED }
   }
-  const eligible = instances.filter(
-    (item) => !isReadOnly(item) && isRoleEligible(route, roleOf(item)),
-  )
+  // A primary holds its step even at 0%, because writes would otherwise go on to a replica.
+  const eligible = instances
+    .filter((item) => !isReadOnly(item) && isRoleEligible(route, roleOf(item)))
+    .filter((item) => !isShutOut(item, input) || roleOf(item) === 'primary')
   const tiers = route.steps.flatMap((selector) => {
     const matches = eligible.filter((item) => matchesSelector(selector, item, roleOf(item)))
     return [matches.filter((item) => !isStandby(item)), matches.filter(isStandby)]
   })
   const tier = chooseTier(tiers, input)
   const firstTier = tiers[0]?.length === 0 ? 1 : 0
-  const members = tiers[tier < 0 ? firstTier : tier] ?? []
+  const members = (tiers[tier < 0 ? firstTier : tier] ?? []).filter((it) => !isShutOut(it, input))
   const included = new Set(withoutZeroShares(members, input))
   const step = tier < 0 ? -1 : tier >> 1
   const excluded = new Map<Item, number>()
@@ -129,8 +134,8 @@ export function planRoute<Item extends Routable>(
 
 /**
  * Returns the index of the first tier with a healthy instance, or −1. Each step has two tiers: its
- * regular instances and its standbys. A part of the split that has 0% is the last resort, except
- * that a primary is never skipped, because writes would then go to a replica.
+ * regular instances and its standbys. A remainder of the split that has 0% is the last resort,
+ * except that a primary is never skipped, because writes would then go to a replica.
  */
 function chooseTier<Item extends Routable>(
   tiers: readonly (readonly Item[])[],
@@ -169,8 +174,9 @@ function isRoleEligible({ isByRole }: Route, role: InstanceRole | undefined): bo
 function exclusionStatus<Item extends Routable>(
   item: Item,
   tier: number,
-  { route, statusOf, roleOf }: RouteInput<Item>,
+  input: RouteInput<Item>,
 ): number {
+  const { route, statusOf, roleOf } = input
   const status = statusOf(item)
   const role = roleOf(item)
   if (!isHealthy(status)) return status
@@ -179,12 +185,24 @@ function exclusionStatus<Item extends Routable>(
   if (route.isByRole && route.steps.length > 0 && role === undefined) return INSTANCE_STATUS.NO_ROLE
   const first = route.steps.findIndex((selector) => matchesSelector(selector, item, role))
   if (first < 0) return INSTANCE_STATUS.NOT_SELECTED
+  if (isShutOut(item, input)) return INSTANCE_STATUS.ZERO_SHARE
   if (first > tier >> 1) return INSTANCE_STATUS.LATER_STEP
   const ownTier = first * 2 + Number(isStandby(item))
   return ownTier > tier ? INSTANCE_STATUS.STANDBY : INSTANCE_STATUS.ZERO_SHARE
 }
 
-/** Omits the parts of a split that have 0%, unless no other part has a healthy instance. */
+/**
+ * Returns true if the split names an instance's part and gives it 0%. Such a part never answers,
+ * because it is a canary that was rolled back or has not been tried yet. The remainder, whether it
+ * is unnamed or written as `*`, is the version that served before a promotion, and so may step in.
+ */
+function isShutOut<Item extends Routable>(item: Item, input: RouteInput<Item>): boolean {
+  const { split } = input.route
+  const part = split.length === 0 ? undefined : split[partOf(item, input)]
+  return part?.percent === 0 && part.selector.length > 0
+}
+
+/** Omits a remainder that has 0%, unless no other part of the split has a healthy instance. */
 function withoutZeroShares<Item extends Routable>(
   items: readonly Item[],
   input: RouteInput<Item>,
@@ -195,7 +213,7 @@ function withoutZeroShares<Item extends Routable>(
   return others.some((item) => isHealthy(input.statusOf(item))) ? others : items
 }
 
-/** Returns true if a part of the split that has 0% answers, because no other part is healthy. */
+/** Returns true if a remainder that has 0% answers, because no other part is healthy. */
 export function answersFromZeroShare<Item extends Routable>(
   instances: readonly Item[],
   plan: RoutePlan<Item>,
@@ -227,7 +245,7 @@ export function partOf<Item extends Routable>(
   return index < 0 ? route.split.length : index
 }
 
-/** Parts with 0% remain only if no other part is healthy, and then plain weights apply. */
+/** A remainder with 0% stays only if no other part is healthy, and then plain weights apply. */
 export function usesPercents<Item extends Routable>(
   items: readonly Item[],
   plan: RoutePlan<Item>,

@@ -3,12 +3,12 @@
  * instances that routing leaves them.
  */
 import { drainsOf } from '../registry/drain-marks.ts'
-import type { InstanceKey } from '../registry/ids.ts'
+import type { ClusterName, InstanceKey } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
 import { DEFAULT_ROUTE } from '../registry/routing.ts'
-import { onSide, selectLocality, type ListedInstance } from '../registry/select.ts'
+import { onSide, selectLocality, inClusters, type ListedInstance } from '../registry/select.ts'
 import type { RegistryService, ServiceSettings } from '../registry/state.ts'
 import { serviceRoutingOf, withheldStatusOf } from './imported-routes.ts'
 import { INSTANCE_STATUS, hasDrain, isDisabled, isLeaving } from './instance-status.ts'
@@ -92,12 +92,16 @@ export function preferredInstances(instances: readonly Instance[]): readonly Ins
 
 /**
  * Lists the instances that a service's own DNS name may return, with the shares of a split as
- * weights. `failOpen` is the server's setting.
+ * weights. `failOpen` is the server's setting, and `clusters` is the client's filter.
  */
-export function listRouted(registered: RegistryService, failOpen: boolean): ClientList {
+export function listRouted(
+  registered: RegistryService,
+  failOpen: boolean,
+  clusters: ReadonlySet<ClusterName>,
+): ClientList {
   const service = withClientsDrains(registered)
   const { route } = serviceRoutingOf(service)
-  const traffic = trafficOf(service, route, failOpen)
+  const traffic = trafficOf(service, route, failOpen, inClusters(service.instances.list, clusters))
   const { chosen, isProtected } = traffic
   const weighted = route.split.length === 0 ? chosen : withSplitWeights(chosen, withShares(traffic))
   const instances = weighted.map((instance) => listedInstance(service, instance))
@@ -126,6 +130,9 @@ function withClientsDrains(service: RegistryService): RegistryService {
 export function isSplitWeight(service: RegistryService, own: Instance, weight: number): boolean {
   if (weight === own.weight || !hasSplit(service)) return false
   if (nacosRoutingOf(service.settings) === false) return false
-  const listed = listRouted(service, true).instances.find(({ key }) => key === own.key)
-  return listed?.weight === weight
+  // A provider subscribes to the whole service, or to its own cluster.
+  return [[], [own.cluster]].some((clusters) => {
+    const { instances } = listRouted(service, true, new Set(clusters))
+    return instances.find(({ key }) => key === own.key)?.weight === weight
+  })
 }

@@ -24,6 +24,7 @@ const STATUS_REASON_TEXT = {
   never_healthy: 'no instance has passed its first check',
   expired: 'the last instance stopped sending heartbeats',
   in_demand: 'all instances are gone, but clients still use the name',
+  only_zero_share: 'the split gives 0% to the only healthy instances',
   no_primary: 'no server is confirmed as the primary',
   primary_drained: 'the primary is drained or disabled',
   no_replica: 'no healthy server is confirmed as a replica',

@@ -11,7 +11,7 @@
  * 5. The split and the weights give each of them its share (`withShares`).
  */
 import type { Instance } from '../registry/instance.ts'
-import type { Route } from '../registry/routing.ts'
+import { DEFAULT_ROUTE, type Route } from '../registry/routing.ts'
 import { onSide, selectLocality, type FailoverSide } from '../registry/select.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { chooseCandidates, type Candidates } from './candidates.ts'
@@ -34,11 +34,36 @@ export interface Traffic extends Candidates {
   readonly side: FailoverSide
 }
 
-/** Returns the traffic of the name that has this route. `failOpen` is the server's setting. */
-export function trafficOf(service: RegistryService, route: Route, failOpen: boolean): Traffic {
-  const plan = planServiceRoute(service, route, failOpen)
-  const routed = lacksRoles(service, route) ? [] : routedInstances(service.instances.list, plan)
+/**
+ * Returns the traffic of the name that has this route. `failOpen` is the server's setting.
+ *
+ * If the caller has asked for some clusters, `asked` has their instances, in the service's order.
+ * It then gets the routing within them, so a route that prefers another cluster does not cut it
+ * off. A route by role still applies to the whole service first. Otherwise a cluster without the
+ * primary would answer a writer with its replica.
+ */
+export function trafficOf(
+  service: RegistryService,
+  route: Route,
+  failOpen: boolean,
+  asked: readonly Instance[] = service.instances.list,
+): Traffic {
+  const plan = planServiceRoute(
+    service,
+    route,
+    failOpen,
+    route.isByRole ? service.instances.list : asked,
+  )
+  const routed = lacksRoles(service, route) ? [] : routedInstances(asked, plan)
   return choose(plan, routed, sideOf(routed))
+}
+
+/**
+ * Returns false if asking for a cluster gives a caller the same as `trafficAtSite`, so that DNS
+ * need not compile both.
+ */
+export function routesWithinClusters({ plan: { route, excluded } }: Traffic): boolean {
+  return !route.isByRole && (route.steps !== DEFAULT_ROUTE.steps || excluded.size > 0)
 }
 
 /**

@@ -284,10 +284,13 @@ export class ExportedService {
 
   #desired(): readonly ExportedInstance[] {
     const service = findService(this.#deps.registry.snapshot, this.ref)
-    const here = service === undefined ? [] : exportableInstances(service)
+    const remote = this.#remoteList ?? []
+    const { addresses } = this
+    const isAlone = remote.every((instance) => addresses.has(instanceAddress(instance)))
+    const here = service === undefined ? [] : exportableInstances(service, isAlone)
     return selectExports({
       local: this.#followsPersistent ? here.filter((instance) => !isRemoteCopy(instance)) : here,
-      remote: this.#remoteList ?? [],
+      remote,
       exported: new Set(this.#written.map(instanceAddress)),
     })
   }

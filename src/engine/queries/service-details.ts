@@ -29,7 +29,7 @@ import { yieldToEventLoop } from '../time/time-slicer.ts'
 import { stateReasonOf, instanceStateOf } from '../name-status/instance-state.ts'
 import type { InstanceFailure, InstanceFailures } from '../name-status/instance-failures.ts'
 import type { NameStatuses } from '../name-status/name-statuses.ts'
-import { listInvalidMetadata, type RoutingView } from './service-routing.ts'
+import { listInvalidMetadata, type RoutingDeps, type RoutingView } from './service-routing.ts'
 import type { ServiceListRow, ServiceQueries } from './services.ts'
 import { allRolesOf, serviceRoutingOf } from '../../core/routing/imported-routes.ts'
 import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
@@ -99,7 +99,7 @@ interface InstanceExpiry extends Pick<InstanceView, 'instance' | 'removedAt'> {
   readonly rule: ExpiryRule
 }
 
-interface Deps {
+interface Deps extends RoutingDeps {
   readonly answers: AnswerPolicy
   readonly gaps: Pick<CheckGaps, 'isUnchecked'>
   readonly probes: Pick<ProbeDriver, 'isSkipped'>
@@ -157,7 +157,7 @@ export class ServiceDetails {
       service,
       isFailOpen: shares.isProtected,
       route: shares.route,
-      invalidMetadata: listInvalidMetadata(service, this.#deps.zones),
+      invalidMetadata: listInvalidMetadata(service, this.#deps),
       instances: await this.#withDenials(service.ref, instances),
     }
   }
@@ -171,12 +171,12 @@ export class ServiceDetails {
     ref: ServiceRef,
     name: string | undefined,
   ): RoutingView | undefined {
-    const { registry, zones, failOpen } = this.#deps
+    const { registry, failOpen } = this.#deps
     const service = findService(registry.snapshot, ref)
     if (!service || !grant.may({ verb: 'read', subject: 'naming', ...ref })) return undefined
     const isRouted = serviceRoutingOf(service) !== DEFAULT_ROUTING
     const route = isRouted ? computeTrafficShares(service, failOpen, name).route : undefined
-    return { route, invalidMetadata: listInvalidMetadata(service, zones) }
+    return { route, invalidMetadata: listInvalidMetadata(service, this.#deps) }
   }
 
   /**

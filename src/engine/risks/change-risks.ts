@@ -5,7 +5,7 @@ import { findClaimant } from '../../core/dns/stored/record-tree.ts'
 import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
 import type { UsedName } from '../../core/dns/callers/name-use.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import type { Instance } from '../../core/registry/instance.ts'
+import { isSameMetadata, type Instance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { listAffectedNames } from '../../core/risks/affected-names.ts'
@@ -34,6 +34,7 @@ import type { LocalNames } from './local-names.ts'
 import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.ts'
 import { UpstreamFacts } from './upstream-facts.ts'
 import { isInService } from '../../core/routing/instance-status.ts'
+import { findExcludedClusterRisk } from './excluded-cluster-risks.ts'
 
 interface Deps
   extends
@@ -97,6 +98,7 @@ export class ChangeRisks {
     services: readonly ServiceChange[],
   ): Promise<RiskReport> {
     const found = await this.#queue(grant, { services }, query.upstream)
+    await this.#addExcludedClusters(found, services)
     const mayChange = services.every(({ ref }) => grant.toWrite(ref) !== undefined)
     await this.#decide(grant, found, query.upstream, mayChange)
     return this.#report(grant, query, found)
@@ -154,6 +156,18 @@ export class ChangeRisks {
     const found = await runSliced(this.#deps.clock, this.#find({ draft }, query.upstream))
     await this.#decide(grant, found, query.upstream, asksUpstream)
     return this.#report(grant, query, found)
+  }
+
+  /** A drain that moves a route to another step serves that route's purpose, and does not count. */
+  async #addExcludedClusters(found: Findings, services: readonly ServiceChange[]): Promise<void> {
+    for (const { ref, after } of services) {
+      const before = found.before.services.find(ref)
+      if (!before || !after || isSameMetadata(before.settings.metadata, after.settings.metadata))
+        continue
+      const name = this.#deps.localNames.nameOf(ref)
+      const risk = await findExcludedClusterRisk(this.#deps, name, before, after)
+      if (risk !== undefined) found.risks.push(risk)
+    }
   }
 
   /** Adds the risks of the names that depend on the upstream servers. */

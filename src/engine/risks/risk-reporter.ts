@@ -25,6 +25,7 @@ const NAMED_SUBSCRIBERS_MAX = 3
 interface Subscriber {
   readonly ip: string
   readonly app: string
+  readonly agent: string
 }
 
 export interface RiskReporterDeps {
@@ -177,7 +178,7 @@ function toListed(
     name: withoutDot(name),
     target: isShown ? withoutDot(target) : undefined,
     lastAskedAt: lookups?.lastAskedAt,
-    clients: lookups?.clientCount,
+    clients: lookups?.clientCount ?? risk.clients,
     lastClient: lookups?.latestClient && formatCaller(lookups.latestClient),
     callingServices: lookups?.callingServices.length ? lookups.callingServices : undefined,
   }
@@ -206,11 +207,16 @@ async function withSubscribers(
   const describe = async (risk: Risk): Promise<Risk> => {
     const subject = named.has(risk) ? found.subjectOf(`${risk.name}.`) : ''
     if (typeof subject === 'string') return risk
-    const all = await listSubscribers(subject.ref)
-    const texts = new Set(all.map(formatSubscriber))
-    return { ...risk, clients: all.length, subscribers: [...texts].slice(0, NAMED_SUBSCRIBERS_MAX) }
+    return { ...risk, ...describeSubscribers(await listSubscribers(subject.ref)) }
   }
   return named.size === 0 ? risks : Promise.all(risks.map(describe))
+}
+
+export function describeSubscribers(
+  all: readonly Subscriber[],
+): Pick<Risk, 'clients' | 'subscribers'> {
+  const texts = new Set(all.map(formatSubscriber))
+  return { clients: all.length, subscribers: [...texts].slice(0, NAMED_SUBSCRIBERS_MAX) }
 }
 
 /** Nacos clients call their application `unknown` unless it has a name. */

@@ -123,12 +123,15 @@ describe('a routed list', () => {
   })
 
   test.each([
-    ['version=v2:10', '2*1108'],
+    ['version=v2:10', '2*9973'],
     ['version=v2:0', '!2*2'],
-  ])('is filtered by cluster after routing, which never empties it (%s)', (split, expected) => {
-    const dns = serve(fleet, { ...ROUTED, 'dns.split': split }, 1)
-    expect(list(dns, { clustersText: 'west' })).toBe(expected)
-  })
+  ])(
+    'is routed within the cluster that a client asks for, and never empty (%s)',
+    (split, expected) => {
+      const dns = serve(fleet, { ...ROUTED, 'dns.split': split }, 1)
+      expect(list(dns, { clustersText: 'west' })).toBe(expected)
+    },
+  )
 
   test('has no healthy instance without a primary, whatever the protect threshold', () => {
     const dns = serve(fleet, { ...ROUTED, 'dns.route': 'role=primary' }, 1)

@@ -15,6 +15,7 @@ test.each([
   ['no_healthy_instance', 'other', {}, undefined],
   ['no_healthy_instance', 'way_out', {}, 'way_out'],
   ['no_healthy_instance', 'other', { works: false }, 'not_working'],
+  ['cluster_excluded', 'other', {}, 'unknown_filter'],
   ['check_target_shared', 'other', {}, undefined],
   ['check_target_shared', 'drain_host', {}, 'no_release'],
   ['writes_to_replica', 'other', { works: false }, undefined],

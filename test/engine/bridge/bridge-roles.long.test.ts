@@ -236,7 +236,7 @@ test('a remote route never takes a local instance out of DNS', async () => {
 test('exported instances carry their role, and only the primary is left undrained', async () => {
   const { east } = await bridgedDatabase()
   const service = findService(east.member.registry.snapshot, DB)
-  const exported = service === undefined ? [] : exportableInstances(service)
+  const exported = service === undefined ? [] : exportableInstances(service, true)
   expect(exported.map(({ metadata }) => Object.fromEntries(metadata))).toEqual([
     { 'cairn.role': 'primary' },
     { 'cairn.role': 'replica', 'dns.drain': 'true' },
@@ -249,7 +249,7 @@ test('a primary that also registers itself is exported once, and undrained', asy
   await pass(east, 3 * SECOND)
   const service = findService(east.member.registry.snapshot, DB)
   expect(service?.instances.size).toBe(3)
-  const local = service === undefined ? [] : exportableInstances(service)
+  const local = service === undefined ? [] : exportableInstances(service, true)
   const exports = selectExports({ local, remote: [], exported: new Set() })
   expect(exports.map(({ ip, metadata }) => [ip, metadata.has('dns.drain')])).toEqual([
     ['10.0.0.1', false],

@@ -267,7 +267,7 @@ export const TRIALS: readonly Trial[] = [
     command: () => ['updates/run.ts'],
   },
   { name: 'transfers', isOnHost: true, command: () => ['transfers/run.ts'] },
-  ...['clients', 'gray', 'maintainer'].map((name): Trial => ({
+  ...['clients', 'cluster-filter', 'gray', 'maintainer'].map((name): Trial => ({
     name: `nacos-${name}`,
     isOnHost: true,
     command: () => [`nacos/${name}.ts`],

@@ -15,6 +15,9 @@ import { classifyHostName, type ServiceScope } from './cname-targets.ts'
 import { metadataIPv6Of } from './metadata-ipv6.ts'
 import { sectionOf, type SrvOptions } from './srv-table.ts'
 
+/** The instances that the routing excludes, each with the status to report. */
+type Exclusions = ReadonlyMap<Instance, number>
+
 export interface RowOptions extends SrvOptions {
   readonly hosts: HostOptions
 }
@@ -34,7 +37,8 @@ export function buildInstanceRows(
   builder: BlockBuilder,
   instances: readonly Instance[],
   options: RowOptions,
-  excluded: ReadonlyMap<Instance, number>,
+  excluded: Exclusions,
+  excludedWithinClusters: Exclusions,
 ): void {
   builder.align()
   const rows = builder.skip(instances.length * ROW.SIZE)
@@ -47,15 +51,24 @@ export function buildInstanceRows(
     builder.setFloat64(at + ROW.SINCE, instance.since)
     builder.setFloat64(at + ROW.WEIGHT, instance.weight)
     builder.setInt32(at + ROW.PORT, instance.port)
-    const failoverFlag = instance.far === true ? ROW_FAILOVER : 0
-    const exclusion = excluded.size === 0 ? undefined : excluded.get(instance)
-    const status = exclusion === undefined ? instanceStatusOf(instance) : exclusion | ROW_EXCLUDED
-    builder.setInt32(at + ROW.STATUS, status | failoverFlag | (isClosed(instance) ? ROW_CLOSED : 0))
+    const status = statusBitsOf(instance, excluded)
+    const isSame = excludedWithinClusters === excluded
+    builder.setU16(at + ROW.STATUS, status)
+    builder.setU16(
+      at + ROW.ASKED_STATUS,
+      isSame ? status : statusBitsOf(instance, excludedWithinClusters),
+    )
     builder.setInt32(at + ROW.SECTION, sectionOf(instance, options))
     buildHost(builder, at, instance, options.hosts)
     const token = options.hasTokens ? protocolToken(instance.metadata) : undefined
     if (token !== undefined) builder.setInt32(at + ROW.TOKEN, builder.pushText(token))
   }
+}
+
+function statusBitsOf(instance: Instance, excluded: Exclusions): number {
+  const exclusion = excluded.size === 0 ? undefined : excluded.get(instance)
+  const status = exclusion === undefined ? instanceStatusOf(instance) : exclusion | ROW_EXCLUDED
+  return status | (instance.far === true ? ROW_FAILOVER : 0) | (isClosed(instance) ? ROW_CLOSED : 0)
 }
 
 function buildHost(

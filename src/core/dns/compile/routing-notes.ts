@@ -4,41 +4,43 @@ import type { RegistryService } from '../../registry/state.ts'
 import type { BlockBuilder } from './block-builder.ts'
 import { findMetadataErrors } from '../../routing/metadata-errors.ts'
 import { pushPair } from './node-block.ts'
+import type { Traffic } from '../../routing/traffic.ts'
 import { partOf, summarizeRoute, type RoutePlan } from '../../routing/route-plan.ts'
 
 /**
  * Appends the strings with which `_why` describes a name's routing, preceded by their total length.
  * They must directly follow the TXT record. DNS has no authentication, so they omit selectors.
  *
- * `chosen` has the instances that each section returns, and the notes describe section 0. Unless
- * the notes are empty, a 16-bit flag follows that is 1 for a split. The notes are then repeated
- * with other percentages: first for a client that gets nothing, and then for each further section.
+ * `sections` has the traffic of each section, and the notes describe section 0. Unless the notes
+ * are empty, a 16-bit flag follows that is 1 if they differ between sections. They are then
+ * repeated: first for a client that gets nothing, and then for each further section.
  */
 export function buildRoutingNotes(
   builder: BlockBuilder,
   { settings }: RegistryService,
-  plan: RoutePlan<Instance>,
-  chosen: readonly (readonly Instance[])[],
+  sections: readonly Traffic[],
   name: string | undefined,
 ): void {
-  if (settings.metadata.size === 0) return void builder.skip(2)
-  const { route, step } = plan
+  const [whole] = sections
+  if (settings.metadata.size === 0 || whole === undefined) return void builder.skip(2)
+  const { route } = whole.plan
   const errors = findMetadataErrors(settings.metadata, 'service')
   const isSplit = route.split.length > 0
   const texts = new Map<number, string>()
-  const append = (instances: readonly Instance[]): void => {
+  const append = ({ plan, chosen }: Traffic): void => {
     const at = builder.skip(2)
     if (name !== undefined) pushPair(builder, 'name=', name)
     if (route.steps !== DEFAULT_ROUTE.steps) {
-      pushPair(builder, 'step=', `${step < 0 ? 'none' : step + 1}/${route.steps.length}`)
+      pushPair(builder, 'step=', `${plan.step < 0 ? 'none' : plan.step + 1}/${route.steps.length}`)
     }
-    if (isSplit) pushPair(builder, 'split=', formatShares(instances, plan, texts))
+    if (isSplit) pushPair(builder, 'split=', formatShares(chosen, plan, texts))
     if (errors.length > 0) pushPair(builder, 'invalid=', errors.map(({ key }) => key).join(','))
     builder.setU16(at, builder.length - at - 2)
   }
-  append(chosen[0] ?? [])
-  builder.setU16(builder.skip(2), Number(isSplit))
-  if (isSplit) for (const instances of chosen.with(0, [])) append(instances)
+  append(whole)
+  const differ = isSplit || sections.some(({ plan }) => plan.step !== whole.plan.step)
+  builder.setU16(builder.skip(2), Number(differ))
+  if (differ) for (const traffic of sections.with(0, { ...whole, chosen: [] })) append(traffic)
 }
 
 /**

@@ -27,6 +27,7 @@ import {
   trafficAtSite,
   trafficOf,
   trafficOnBothSides,
+  routesWithinClusters,
   type Traffic,
 } from '../../routing/traffic.ts'
 import { mergeByAddress, protocolToken, type MergedHosts } from './record-targets.ts'
@@ -86,13 +87,20 @@ export function buildServiceBlock(
   const { plan } = whole
   const { selections, sections } = planSections(instances)
   const hasFailoverSplit = whole.side !== 'any'
+  const clusters = selections.slice(1)
+  const asked = routesWithinClusters(whole)
+    ? clusters.map((each) => trafficOf(service, route, options.failOpen, each.instances))
+    : []
+  // The traffic of each section, in the order of the layout.
   const traffics = [whole]
-  for (const { instances: local } of selections.slice(1)) traffics.push(trafficAtSite(whole, local))
+  for (const { instances: local } of clusters) traffics.push(trafficAtSite(whole, local))
   if (hasFailoverSplit) traffics.push(trafficOnBothSides(whole))
+  for (const traffic of asked) traffics.push(traffic)
   const sectionsEnd = SERVICE.SECTIONS + traffics.length * SECTION.SIZE
   builder.reset(sectionsEnd + (route.isByRole ? ROLES_UNTIL_BYTES : 0))
   builder.setInt32(BLOCK.KIND, BLOCK_KIND.SERVICE)
   builder.setInt32(BLOCK.FLAGS, BLOCK_FLAG.DYNAMIC | roleFlags(service, route))
+  if (asked.length > 0) builder.addFlag(BLOCK.FLAGS, BLOCK_FLAG.ASKED_SECTIONS)
   builder.setInt32(BLOCK.ZONE, options.zone)
   builder.setNameId(serviceNameId(service.ref, name))
   const ttl = route.isByRole ? 0 : effectiveTtl(service, options)
@@ -107,18 +115,20 @@ export function buildServiceBlock(
   const hosts = { service, naming: options, isDualStack: usesMetadataIPv6(service.settings) }
   const sectionOptions = { apex: options.apex, ttl, hasTokens, sections, hosts, plan }
   let unpublished = 0
-  const chosenBySection: (readonly Instance[])[] = []
   for (const [i, traffic] of traffics.entries()) {
     const at = SERVICE.SECTIONS + i * SECTION.SIZE
     const skipped = buildSection(builder, at, traffic, sectionOptions)
     buildCluster(builder, at, selections[i]?.label)
-    chosenBySection.push(traffic.chosen)
     if (i === 0) unpublished = skipped
   }
   if (hasTokens) buildMongoOptions(builder, service)
   buildServiceTxt(builder, service, whole, hashLabel, ttl)
-  buildRoutingNotes(builder, service, plan, chosenBySection, name)
-  buildInstanceRows(builder, instances, sectionOptions, plan.excluded)
+  buildRoutingNotes(builder, service, traffics, name)
+  const excludedWithinClusters =
+    asked.length === 0
+      ? plan.excluded
+      : new Map(asked.flatMap((each) => Array.from(each.plan.excluded)))
+  buildInstanceRows(builder, instances, sectionOptions, plan.excluded, excludedWithinClusters)
   return { unpublished, isLive: route.isByRole || whole.chosen.length > 0 }
 }
 

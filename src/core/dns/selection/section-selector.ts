@@ -2,7 +2,7 @@ import { decodeLabel, encodeLabel } from '../labels.ts'
 import type { LocalityPolicy } from './locality-policy.ts'
 import { latin1 } from '../name.ts'
 import { TYPE } from '../protocol.ts'
-import { SECTION, SERVICE } from '../table/layout.ts'
+import { SECTION, SERVICE, askedSectionOffset } from '../table/layout.ts'
 import { LOCALITY_SCOPE, type SectionSelection } from './selection.ts'
 import { hasCnames } from './cnames.ts'
 import { findSection } from './sections.ts'
@@ -75,7 +75,8 @@ export class SectionSelector {
   #selectCluster(block: number): void {
     const { choice } = this
     choice.selected = this.#findCluster(block)
-    choice.section = choice.selected < 0 ? 0 : choice.section + choice.selected * SECTION.SIZE
+    choice.section =
+      choice.selected < 0 ? 0 : askedSectionOffset(this.#table, block, choice.selected)
   }
 
   /** Returns the section index of the cluster named by the selector, or −1. */

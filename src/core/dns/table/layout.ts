@@ -159,6 +159,12 @@ export const BLOCK_FLAG = {
   AMONG_INSTANCES: 0x4000,
   /** A stored name with a set of `PSEUDO_TYPE.ALIAS`, which answers A and AAAA queries. */
   ALIAS: 0x8000,
+  /**
+   * A query with `_c-` gets the routing within its cluster, which may differ from what the clients
+   * of that site get. Each cluster therefore has a second section, after all other sections. Never
+   * set together with `BY_ROLE`.
+   */
+  ASKED_SECTIONS: 0x1_0000,
 } as const
 
 /** The flags of a name below which the service registry can add names. */
@@ -264,9 +270,20 @@ export const ROLES_UNTIL_BYTES = 8
  * cannot withdraw a role.
  */
 export function rolesUntilOffset(table: DataView, block: number): number {
+  return block + SERVICE.SECTIONS + countCommonSections(table, block) * SECTION.SIZE
+}
+
+/** Returns the table offset of the section for a query that asks for the cluster `index`. */
+export function askedSectionOffset(table: DataView, block: number, index: number): number {
+  const hasOwn = (table.getInt32(block + BLOCK.FLAGS, true) & BLOCK_FLAG.ASKED_SECTIONS) !== 0
+  // The first cluster has the index 1, because section 0 is the whole service.
+  const section = hasOwn ? countCommonSections(table, block) + index - 1 : index
+  return block + SERVICE.SECTIONS + section * SECTION.SIZE
+}
+
+function countCommonSections(table: DataView, block: number): number {
   const regular = table.getInt32(block + SERVICE.SECTION_COUNT, true)
-  const sections = table.getInt32(block + SERVICE.ALL, true) === 0 ? regular : regular + 1
-  return block + SERVICE.SECTIONS + sections * SECTION.SIZE
+  return table.getInt32(block + SERVICE.ALL, true) === 0 ? regular : regular + 1
 }
 
 export const LOCALITY = { OFF: 0, PREFER: 1, SPILL: 2, ONLY: 3 } as const
@@ -393,8 +410,13 @@ export const ROW = {
    */
   HOST: 16,
   PORT: 20,
-  /** An `INSTANCE_STATUS`, combined with `ROW_FAILOVER` for an instance in another data centre. */
+  /**
+   * An `INSTANCE_STATUS`, combined with `ROW_FAILOVER` for an instance in another data centre (16
+   * bits, big-endian).
+   */
   STATUS: 24,
+  /** Like `STATUS`, for a query that asks for the instance's cluster. */
+  ASKED_STATUS: 26,
   /** A `ROW_FAMILY` value. */
   FAMILY: 28,
   /** Index of the section of the instance's cluster. */

@@ -127,9 +127,9 @@ export class ReasonEvaluator {
     const table = this.#table
     const { selected, local, section } = this.#choice
     const rowSection = table.getInt32(row + ROW.SECTION, true)
-    const isOtherCluster = this.#selectors.clusterLength > 0 && rowSection !== selected
-    if (isOtherCluster) return OTHER_CLUSTER
-    const statusBits = table.getInt32(row + ROW.STATUS, true)
+    const asksForCluster = this.#selectors.clusterLength > 0
+    if (asksForCluster && rowSection !== selected) return OTHER_CLUSTER
+    const statusBits = table.getUint16(row + (asksForCluster ? ROW.ASKED_STATUS : ROW.STATUS))
     const status = statusBits & ~(ROW_FAILOVER | ROW_EXCLUDED | ROW_CLOSED)
     const isExcluded = (statusBits & ROW_EXCLUDED) !== 0
     if (isExcluded || !isCandidate(status)) return OMITTED_BY_STATUS[status] ?? HEALTHY

@@ -155,7 +155,7 @@ test('--wait fails while a member serves the host, and only names who is silent'
   expect([await confirm(), read()]).toEqual([false, expect.stringContaining('member b')])
 })
 
-test('a drain that leaves only a rolled-back canary is refused, or degrades the name', async () => {
+test('a drain that leaves only a rolled-back canary is refused, or takes the name down', async () => {
   await using http = new HttpFixture()
   const { host } = await openTerminal(http)
   await http.text('POST /nacos/v1/ns/service?serviceName=a', 'metadata={"dns.split":"v=2:0"}')
@@ -167,7 +167,6 @@ test('a drain that leaves only a rolled-back canary is refused, or degrades the 
   }
   expect(await status()).not.toContain('zero_share')
   await expect(host('drain')).rejects.toThrow('puts a.nacos at risk')
-  expect(await host('drain', 'accept-all')).toContain('100% of a.nacos')
-  expect(await status()).toMatch(/"degraded".*"zero_share"/)
-  expect(await host('drain')).not.toContain('100% of')
+  expect(await host('drain', 'accept-all')).toContain('a.nacos would have no healthy instance')
+  expect(await status()).toMatch(/"down".*"only_zero_share"/)
 })

@@ -106,7 +106,7 @@ describe('routes', () => {
     const dns = new DnsFixture()
     const standby = { ...STANDBY, cluster: 'b' }
     dns.put(WEB, [at('10.0.0.1'), at('10.0.0.9', standby)])
-    expect([all(dns, 'web'), dns.lookup('_c-b.web.nacos')]).toEqual(['10.0.0.1', '-'])
+    expect([all(dns, 'web'), dns.lookup('_c-b.web.nacos')]).toEqual(['10.0.0.1', '10.0.0.9'])
     expect(why(dns, 'web')).toContain('why=standby')
     dns.put(WEB, [at('10.0.0.1', DOWN), at('10.0.0.9', standby)])
     expect(all(dns, 'web')).toBe('10.0.0.9')
@@ -408,7 +408,7 @@ describe('a canary at 0%', () => {
   test.each([
     ['a standby', '*', STANDBY],
     ['the next step', 'cluster=DEFAULT;*', { cluster: 'west' }],
-  ])('yields to %s, and stays the last resort', (_, route, spare) => {
+  ])('yields to %s, and then to the unhealthy version', (_, route, spare) => {
     const dns = new DnsFixture()
     const settings = withMetadata({ 'dns.route': route, 'dns.split': 'version=v2:0' })
     const regular = [at('10.0.0.1', DOWN), at('10.0.0.2', V2)]
@@ -416,14 +416,67 @@ describe('a canary at 0%', () => {
     expect(all(dns, 'web')).toBe('10.0.0.9')
     expect(why(dns, 'web')).toContain('why=zero_share')
     dns.put(WEB, [...regular, at('10.0.0.9', { ...spare, ...DOWN })], settings)
-    expect(all(dns, 'web')).toBe('10.0.0.2')
+    expect(all(dns, 'web')).toBe('10.0.0.1')
   })
 
-  test('is not skipped if it is the primary of a role route', () => {
+  test.each([
+    ['a named part', 'version=v2:0', '-'],
+    ['a named part beside another', 'version=v1:100;version=v2:0', '-'],
+    ['the unnamed remainder', 'version=v1:100', '10.0.0.2'],
+    ['the remainder as *', 'version=v1:100;*:0', '10.0.0.2'],
+  ])('is the last resort only as the remainder: %s', (_, split, expected) => {
+    const dns = new DnsFixture()
+    const rules = { 'dns.split': split, 'dns.fail_open': 'false', 'dns.name.next': 'version=v2' }
+    const instances = [at('10.0.0.1', { ...V1, ...DOWN }), at('10.0.0.2', { ...V2, cluster: 'b' })]
+    dns.put(WEB, instances, withMetadata(rules))
+    expect([all(dns, 'web'), dns.lookup('_c-b.web.nacos')]).toEqual([expected, expected])
+    expect(all(dns, 'next')).toBe('10.0.0.2')
+  })
+
+  test('gives no replica the writes if it is the primary of a role route', () => {
     const dns = new DnsFixture()
     const rules = { 'dns.route': 'role=primary;role=replica', 'dns.split': 'version=v2:0' }
     dns.put(DB, [at('10.0.0.1', V2), at('10.0.0.2', V1)], withMetadata(rules))
     setRoles(dns, DB, ['primary', 'replica'])
-    expect(all(dns, 'db')).toBe('10.0.0.1')
+    expect(all(dns, 'db')).toBe('-')
+  })
+})
+
+function ofCluster(dns: DnsFixture, name: string): readonly string[] {
+  return ['east', 'west'].map((cluster) => dns.lookup(`_c-${cluster}.${name}.nacos`))
+}
+
+describe('a query for one cluster', () => {
+  const [EAST, WEST] = [{ cluster: 'east' }, { cluster: 'west' }]
+
+  test.each([
+    ['cluster=east;*', ['10.0.0.1', '10.0.0.3']],
+    ['version=v2;*', ['10.0.0.2', '10.0.0.3']],
+    ['cluster=east', ['10.0.0.1', '-']],
+  ])('gets the route %s within that cluster', (route, expected) => {
+    const dns = new DnsFixture()
+    const east = route.startsWith('version') ? [at('10.0.0.2', { ...EAST, ...V2 })] : []
+    const instances = [at('10.0.0.1', EAST), ...east, at('10.0.0.3', WEST)]
+    dns.put(WEB, instances, withMetadata({ 'dns.route': route }))
+    expect(ofCluster(dns, 'web')).toEqual(expected)
+    expect(all(dns, 'web')).toBe(expected[0])
+  })
+
+  test('is explained by its own step, also beside the section of another data centre', () => {
+    const dns = new DnsFixture()
+    const far: Instance = { ...at('10.0.0.2', EAST), far: true }
+    const instances = [at('10.0.0.1', EAST), far, at('10.0.0.3', WEST)]
+    dns.put(WEB, instances, withMetadata({ 'dns.route': 'cluster=east;*' }))
+    expect(ofCluster(dns, 'web')).toEqual(['10.0.0.1', '10.0.0.3'])
+    expect(why(dns, 'web')).toMatch(/step=1\/2.* out\|10\.0\.0\.3.*why=later_step/)
+    expect(why(dns, '_c-west.web')).toMatch(/step=2\/2.* in\|10\.0\.0\.3.*why=healthy/)
+  })
+
+  test('gets no replica in place of the primary', () => {
+    const dns = new DnsFixture()
+    const settings = withMetadata({ 'dns.route': 'role=primary;role=replica' })
+    dns.put(DB, [at('10.0.0.1', EAST), at('10.0.0.2', WEST)], settings)
+    setRoles(dns, DB, ['primary', 'replica'])
+    expect(ofCluster(dns, 'db')).toEqual(['10.0.0.1', '-'])
   })
 })

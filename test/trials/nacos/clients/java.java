@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Properties;
 
@@ -48,7 +49,8 @@ class NacosClient {
     } else if (words[0].equals("deregister")) {
       naming.deregisterInstance(service, "G", words[2], Integer.parseInt(words[3]));
     } else {
-      naming.subscribe(service, "G", event -> {
+      var clusters = Arrays.asList(words).subList(2, words.length);
+      naming.subscribe(service, "G", clusters, event -> {
         var ips = ((NamingEvent) event).getInstances().stream().map(one -> one.getIp()).toList();
         printLine("received " + service + " " + ips.size() + " at " + String.join(",", ips));
       });

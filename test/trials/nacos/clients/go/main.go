@@ -95,6 +95,7 @@ func name(naming naming_client.INamingClient, words []string) (bool, error) {
 		return true, naming.Subscribe(&vo.SubscribeParam{
 			ServiceName: words[1],
 			GroupName:   "G",
+			Clusters:    words[2:],
 			SubscribeCallback: func(instances []model.Instance, _ error) {
 				var ips []string
 				for _, instance := range instances {

@@ -22,7 +22,7 @@ export interface RuleJson extends OtherDrainJson {
   readonly cluster?: string | undefined
   /** Present if the rule covers only the ephemeral, or only the persistent instance. */
   readonly isEphemeral?: boolean | undefined
-  /** The service of an address. For a host, the services that it covers, where `*` is a wildcard. */
+  /** The service of an address, or those that a host's rule covers. `*` is a wildcard. */
   readonly services: readonly Readonly<Record<'namespace' | 'group' | 'name', string>>[]
   /** The number of a host's instances that were returned to traffic one by one. Absent if none. */
   readonly exempt?: number | undefined

@@ -60,9 +60,6 @@ function engine(...modules: readonly string[]): Layer {
   return engineBase('time', 'store', 'registry', ...modules)
 }
 
-const DRAINS = 'src/engine/drains/drains.ts'
-const HOST_RULES = 'src/engine/drains/host-rules.ts'
-
 const HTTP = 'src/adapters/http/'
 /**
  * Returns a layer that may import everything a protocol server may, plus the given HTTP modules.
@@ -206,10 +203,8 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   // Registrations consult these two files. The rest of their folder builds on registrations.
   [DRAINS]: engine(),
   [HOST_RULES]: engine('auth'),
-  'src/engine/naming/': {
-    imports: [...engine('auth', 'namespaces', 'push', 'health').imports, DRAINS, HOST_RULES],
-  },
-  'src/engine/drains/': engine('auth', 'health', 'naming'),
+  'src/engine/naming/': engine('auth', 'namespaces', 'push', 'health'),
+  'src/engine/rules/': engine('auth', 'cluster', 'health', 'naming'),
   'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),
   'src/engine/distro/': engine('auth', 'health', 'naming', 'bridge', 'cluster'),
   'src/engine/roles/': engine('auth', 'health', 'cluster'),
@@ -222,14 +217,14 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     types: [API, 'src/engine/roles/', 'src/engine/records/'],
   },
   'src/engine/callers/': engine('auth', 'push', 'cluster', 'records'),
-  'src/engine/risks/': engine('auth', 'namespaces', 'records', 'callers'),
+  'src/engine/risks/': engine('auth', 'namespaces', 'rules', 'records', 'callers'),
   'src/engine/releases/': engine('auth', 'health', 'guard', 'risks'),
-  'src/engine/definitions/': engine('auth', 'naming', 'releases'),
+  'src/engine/definitions/': engine('auth', 'naming', 'rules', 'releases'),
   'src/engine/changes/': engine(
     'auth',
     'namespaces',
     'naming',
-    'drains',
+    'rules',
     'guard',
     'risks',
     'releases',
@@ -241,7 +236,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'push',
       'health',
       'naming',
-      'drains',
+      'rules',
       'namespaces',
       'config',
       'cluster',

@@ -9,7 +9,6 @@ const DECIDER = 'src/core/routing/instance-status.ts'
  */
 const OTHER_READERS: Readonly<Record<string, string>> = {
   'src/core/registry/': 'defines, compares and stores the fields',
-  'src/core/rules/': "applies an operator's rules to them",
   'src/core/distro/': 'merges the versions of two members',
   'src/core/history/': 'records and prints their changes',
   'src/core/routing/impact.ts': 'edits them as an intended change would',
@@ -21,7 +20,6 @@ const OTHER_READERS: Readonly<Record<string, string>> = {
   'src/core/nacos/parse-instance.ts': 'parses them',
   'src/core/nacos/parse-batch.ts': 'parses an update of them',
   'src/engine/rules/': 'writes the rules',
-  'src/engine/drains/': 'schedules the drains',
   'src/engine/naming/': 'writes the registrations',
   'src/engine/history/recent-change.ts': 'names their changes',
 }

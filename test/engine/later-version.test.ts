@@ -26,7 +26,6 @@ import {
   instanceRecordKey,
   serviceRecordKey,
 } from '../../src/core/registry/storage-format.ts'
-import type { Drain } from '../../src/core/registry/instance.ts'
 import { DEFAULT_SETTINGS } from '../../src/core/registry/state.ts'
 import { internalGrant } from '../../src/engine/auth/authorizer.ts'
 import { millis } from '../../src/kernel/brand.ts'

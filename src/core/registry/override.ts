@@ -1,4 +1,4 @@
-/** The fields that an override can set, and the override that an update through Nacos' API makes. */
+/** The fields that an override can set, and the override that a PUT of Nacos' API makes. */
 import { millis } from '../../kernel/brand.ts'
 import { parseWeight } from './ids.ts'
 import {

@@ -1,6 +1,11 @@
 import type { AppliedChange, InstancePut, PutReason } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import { hasSameStatus, type Instance, type OwnInstance } from '../../core/registry/instance.ts'
+import {
+  hasSameStatus,
+  withInstanceFields,
+  type Instance,
+  type OwnInstance,
+} from '../../core/registry/instance.ts'
 import {
   applyRules,
   drainsOf,
@@ -181,8 +186,9 @@ export class RuleBook implements Disposable {
   /** Commits the instances whose rules have changed. */
   #refresh(instances: readonly PlacedInstance[], context?: WriteContext): void {
     const changes = instances.flatMap(({ ref, instance }): readonly InstancePut[] => {
-      const after = this.apply(ref, withoutRules(instance))
-      if (after.ruled === undefined && instance.ruled === undefined) return []
+      const fields = this.apply(ref, withoutRules(instance))
+      if (fields.ruled === undefined && instance.ruled === undefined) return []
+      const after = withInstanceFields(instance, fields, this.#deps.clock.wall())
       const reason = this.#reasonOf(instance, after)
       return [{ kind: 'instance_put', ref, after, reason }]
     })

@@ -52,7 +52,7 @@ export class Rules {
     return [...former.read(subject), ...book.get(subject)].filter((rule) => book.isLive(rule))
   }
 
-  /** Changes the rules of some subjects in one write, and resolves once this member applies them. */
+  /** Changes the rules of some subjects in one write. Resolves once this member has them. */
   async edit(context: WriteContext, subjects: readonly Subject[], edit: RuleEdit): Promise<void> {
     const { registry, durable, book, former, checkReady } = this.#deps
     registry.load.checkFinished()
@@ -145,9 +145,9 @@ export class Rules {
   }
 
   #checkLimits(before: readonly Rule[], after: readonly Rule[]): void {
-    const added = after.find(
-      (rule) => !before.some(({ at, user }) => at === rule.at && user === rule.user),
-    )
+    const isNew = (rule: Rule): boolean =>
+      rule.host === undefined ? !before.includes(rule) : !before.some(({ at }) => at === rule.at)
+    const added = after.find(isNew)
     const length = encodeRules(after)?.length ?? 0
     const growth = length - (encodeRules(before)?.length ?? 0)
     // An undrain may exempt instances, which must work at any size.

@@ -93,14 +93,14 @@ test('the drain of an instance ends once its address has had no instance for an 
 test('a host stays drained until each of its owners has ended its drain, or one forces it', async () => {
   const built = await build()
   const { naming, hostDrains } = built.member
-  await naming.register(WEB, FIXED)
+  await naming.register(WEB, BEATING)
   for (const label of [undefined, 'ci', 'backup']) await hostDrains.begin(ADMIN, { ...KEEP, label })
   const { remaining = [] } = await hostDrains.end(ADMIN, KEEP.host, { ...OWN, label: 'ci' })
   expect(remaining.map(({ label }) => label)).toEqual([undefined, 'backup'])
   await hostDrains.end(ADMIN, KEEP.host, OWN)
-  expect(isEnabled(built, 'web', FIXED)).toBe(false)
+  expect(isEnabled(built, 'web', BEATING)).toBe(false)
   await hostDrains.end(ADMIN, KEEP.host, { isForced: true })
-  expect(isEnabled(built, 'web', FIXED)).toBe(true)
+  expect(isEnabled(built, 'web', BEATING)).toBe(true)
 })
 
 test.for([

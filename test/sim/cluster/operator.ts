@@ -28,7 +28,7 @@ interface Order {
   /** The registration that the request saw. An overridden weight ends with it. */
   readonly registeredAt: number | undefined
   readonly at: number
-  /** Absent if the request has failed or never ended, so that it may or may not have been stored. */
+  /** Absent if the request has failed or never ended. It may have been stored all the same. */
   acknowledgedAt?: number
 }
 
@@ -82,7 +82,8 @@ export class SimOperator {
     try {
       const changed = await request
       // An override of an instance that has left meanwhile changes nothing.
-      if (!Array.isArray(changed) || changed.length > 0) order.acknowledgedAt = this.#sim.clock.now()
+      if (!Array.isArray(changed) || changed.length > 0)
+        order.acknowledgedAt = this.#sim.clock.now()
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
     }

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util'
+import { encodeRules, readRules } from '../../src/core/registry/rules/storage-format.ts'
 import { auditEntry, readAuditRecord } from '../../src/core/auth/audit-records.ts'
 import * as auth from '../../src/core/auth/storage-format.ts'
 import * as config from '../../src/core/config/storage-format.ts'
@@ -32,8 +34,8 @@ const INSTANCE_KEY = parseInstanceKey('10.0.0.7#8080#east#e')
 /** Decodes and re-encodes one record or peer message, by the kind that `formats.txt` names. */
 export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | undefined>> = {
   service: (value) => registry.encodeServiceSettings(registry.readServiceSettings(value)),
-  instance: (value) =>
-    registry.encodeInstanceRecord(registry.readInstanceRecord(INSTANCE_KEY, value)),
+  instance: reencodeInstance,
+  rules: (value) => encodeRules(readRules(value)),
   'host-rule': (value) => JSON.stringify(readHostRule(value)),
   primary: (value) => JSON.stringify(readPrimaryRecord(value)),
   namespace: (value) => encodeNamespace(readNamespace(parseNamespaceId('prod'), value)),
@@ -92,6 +94,21 @@ export const ROUND_TRIPS: Readonly<Record<string, (encoded: string) => string | 
     return message && encodeDistroMessage(message).toHex()
   },
   'cluster-query': (hex) => encodeClusterQuery(decodeClusterQuery(Uint8Array.fromHex(hex))).toHex(),
+}
+
+/**
+ * An instance's drains and overrides are written in the latest of their old forms, whichever they
+ * had. Such a record counts as unchanged if it still means the same.
+ */
+function reencodeInstance(value: string): string {
+  const read = (record: string) => {
+    const instance = registry.readInstanceRecord(INSTANCE_KEY, record)
+    const { phase, outAt, clearAt } = instance.drain ?? {}
+    return { ...instance, drain: [phase, outAt, clearAt] }
+  }
+  const encoded = registry.encodeInstanceRecord(registry.readInstanceRecord(INSTANCE_KEY, value))
+  const hasSameDecisions = read(value).former && isDeepStrictEqual(read(encoded), read(value))
+  return hasSameDecisions ? value : encoded
 }
 
 function reencodeDnsEntry(key: string, value: string): string | undefined {

@@ -94,7 +94,7 @@ const metadata = array(
   { maxLength: 6 },
 ).map((pairs) => new Map(pairs))
 const drains: Arbitrary<Drain> = record({
-  by: constantFrom('operator', 'metadata'),
+  by: constant('metadata'),
   phase: constantFrom('leaving', 'drained'),
   outAt: timestamps,
   clearAt: timestamps,
@@ -109,6 +109,7 @@ const instances: Arbitrary<Instance> = record({
   healthy: boolean(),
   metadata,
   since: timestamps,
+  registeredAt: option(timestamps, { nil: undefined }),
   drain: option(drains, { nil: undefined }),
 })
   .filter((fields) => isAccepted(() => parseLeaseTimes(fields.metadata), ''))

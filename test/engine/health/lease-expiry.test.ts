@@ -44,7 +44,7 @@ describe('heartbeat expiry', () => {
     void member.naming.register(toWrite(ORDERS), persistent)
     // A day.
     clock.pass(runCount(24, 1) * 3_600_000)
-    expect(find(member, ORDERS, persistent)).toEqual(persistent)
+    expect(find(member, ORDERS, persistent)).toMatchObject(persistent)
   })
 
   test('does not count time during a process stall', async () => {

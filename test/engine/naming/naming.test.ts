@@ -16,7 +16,7 @@ describe('a registration', () => {
   test('is visible and published immediately', async () => {
     const { member, zones } = await build()
     void member.naming.register(toWrite(ORDERS), ONE)
-    expect(find(member, ORDERS, ONE)).toEqual(ONE)
+    expect(find(member, ORDERS, ONE)).toMatchObject(ONE)
     expect(zones.published.get('public DEFAULT_GROUP@@orders')?.instances.size).toBe(1)
   })
 
@@ -36,7 +36,7 @@ describe('a registration', () => {
     void member.naming.register(toWrite(ORDERS), ONE)
     const heavier = instance(1, { weight: parseWeight(5), metadata: new Map([['a', 'b']]) })
     void member.naming.register(toWrite(ORDERS), heavier)
-    expect(find(member, ORDERS, ONE)).toEqual(heavier)
+    expect(find(member, ORDERS, ONE)).toMatchObject(heavier)
   })
 
   test('revives an instance after a heartbeat timeout', async () => {
@@ -356,7 +356,7 @@ describe('a full beat', () => {
   test('registers an unknown instance', async () => {
     const { member, telemetry } = await build()
     expect(member.naming.fullBeat(toWrite(ORDERS), ONE)).toMatchObject({ kind: 'known' })
-    expect(find(member, ORDERS, ONE)).toEqual(ONE)
+    expect(find(member, ORDERS, ONE)).toMatchObject(ONE)
     expect(telemetry.counters.get('registry_changes instance_beat')).toBe(1)
   })
 
@@ -364,7 +364,7 @@ describe('a full beat', () => {
     const { member } = await build()
     void member.naming.register(toWrite(ORDERS), ONE)
     void member.naming.fullBeat(toWrite(ORDERS), instance(1, { weight: parseWeight(9) }))
-    expect(find(member, ORDERS, ONE)).toEqual(ONE)
+    expect(find(member, ORDERS, ONE)).toMatchObject(ONE)
   })
 
   test('revives an existing instance that was marked unhealthy', async () => {

@@ -34,14 +34,17 @@ export function widen({ cluster, kind }: Selection, present: Present): Selection
   }
 }
 
-/** Adds a drain, unless its owner has one that does as much. It replaces those that do less. */
+/**
+ * Adds a drain, unless its owner has one that does as much. It replaces those that do less. The
+ * drain of one cluster stays apart from that of all, because each has its own undrain.
+ */
 export function addDrain(rules: readonly Rule[], added: Rule): readonly Rule[] {
   const hasSameOwner = (rule: Rule): boolean =>
     isDrain(rule) &&
     rule.label === added.label &&
     (rule.label !== undefined || rule.user === added.user)
   const doesAsMuch = (a: Rule, b: Rule): boolean =>
-    includes(a, b) && (a.effect === 'out' || b.effect === 'out_of_dns')
+    a.cluster === b.cluster && includes(a, b) && (a.effect === 'out' || b.effect === 'out_of_dns')
   if (rules.some((rule) => hasSameOwner(rule) && doesAsMuch(rule, added))) return rules
   return [...rules.filter((rule) => !(hasSameOwner(rule) && doesAsMuch(added, rule))), added]
 }

@@ -2,32 +2,28 @@
 export class DrainModel {
   isHostDrained = false
   isKept = false
-  /** The labels of the instance's own drains. A manual drain has the label ''. */
-  dns: string | undefined
-  nacos: string | undefined
+  /** Whether each of the instance's own drains covers Nacos clients, by its label or ''. */
+  readonly #drains = new Map<string, boolean>()
 
   get isOutOfNacos(): boolean {
-    return this.isHostDrained || this.nacos !== undefined
+    return this.isHostDrained || this.#drains.values().some(Boolean)
   }
 
   get isOutOfDns(): boolean {
-    return this.isOutOfNacos || this.dns !== undefined
+    return this.isHostDrained || this.#drains.size > 0
   }
 
   /** Records that the address has got a new instance. */
   create(): void {
-    this.undrain('')
     this.isHostDrained = this.isKept
   }
 
   drain(label: string, coversNacos: boolean): void {
-    this.dns = label && (this.dns ?? label)
-    if (coversNacos) this.nacos = label && (this.nacos ?? label)
+    this.#drains.set(label, coversNacos || this.#drains.get(label) === true)
   }
 
   undrain(label: string): void {
-    if (label === '' || label === this.dns) this.dns = undefined
-    if (label === '' || label === this.nacos) this.nacos = undefined
+    this.#drains.delete(label)
   }
 
   drainHost(keeps: boolean): void {

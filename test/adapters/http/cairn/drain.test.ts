@@ -84,8 +84,11 @@ test('an owner ends only the drain that has its label', async () => {
   const as = (method: string, owner: string): Promise<unknown> =>
     fixture.json(`${method} ${DRAIN}?${WHO}&owner=${owner}`)
   expect(await as('POST', 'web1')).toMatchObject({ owner: 'web1', changed: true })
-  expect(await as('POST', 'web2')).toMatchObject({ owner: 'web1', changed: false })
-  expect(await as('DELETE', 'web2')).toMatchObject({ drain: 'kept', changed: false })
+  expect(await as('POST', 'web1')).toMatchObject({ changed: false })
+  expect(await as('POST', 'web2')).toMatchObject({ changed: true })
+  const kept = { drain: 'kept', otherDrains: [{ owner: 'web1' }] }
+  expect(await as('DELETE', 'web2')).toMatchObject({ ...kept, changed: true })
+  expect(await as('DELETE', '')).toMatchObject({ ...kept, changed: false })
   expect(await as('DELETE', 'web1')).toMatchObject({ drain: 'undrained', changed: true })
   expect((await fixture.request(`POST ${DRAIN}?${WHO}&owner=a%20b`)).status).toBe(400)
 })
@@ -115,7 +118,6 @@ test.each([
   [['POST east', 'POST', 'DELETE'], ['east']],
   [['POST', 'POST east', 'DELETE'], ['east']],
   [['POST DEFAULT', 'DELETE'], ['DEFAULT']],
-  [['POST east web1', 'DELETE'], ['east']],
   [['POST east web1', 'DELETE  web1'], []],
   [['POST east', 'DELETE east'], []],
   [['POST', 'DELETE'], []],

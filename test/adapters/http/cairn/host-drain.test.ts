@@ -3,47 +3,9 @@ import { expect, test, vi } from 'vitest'
 import { HttpFixture } from '../fixture.ts'
 import type { InstanceJson } from '../../../../src/api/services.ts'
 import type { HistoryResponse } from '../../../../src/api/history.ts'
-import type { ClientCommandContext } from '../../../../src/app/cli/command-types.ts'
-import { runHost } from '../../../../src/app/cli/host/commands.ts'
-import type { HostArgs } from '../../../../src/app/cli/host/usage.ts'
-import type { StoreClient } from '../../../../src/engine/store/store-client.ts'
 import { CairnError } from '../../../../src/kernel/errors.ts'
 
 const API = '/nacos/v3/admin/ns/instance'
-const MARK = 'metadata={"host-drain":"true"}'
-
-test.for([
-  ['script', true],
-  ['script', false],
-  ['client', true],
-  ['client', false],
-] as const)(
-  'the mark of a host drain keeps the drain of a %s (ephemeral: %s)',
-  async ([drainer, ephemeral]) => {
-    await using fixture = new HttpFixture()
-    const id = `serviceName=a&ip=127.0.0.1&port=1&ephemeral=${ephemeral}`
-    const metadata = JSON.stringify(drainer === 'client' ? { 'dns.drain': 'true' } : { v: '1' })
-    await fixture.text(`POST ${API}`, `${id}&metadata=${metadata}`)
-    if (drainer === 'script')
-      await fixture.text('POST /cairn/v1/instance/drain', `${id}&owner=ci&nacos=false`)
-    const host = async (): Promise<unknown> =>
-      JSON.parse(await fixture.text('GET /cairn/v1/host?ip=127.0.0.1'))
-    const before = await host()
-    const drain = drainer === 'script' ? { owner: 'ci' } : { by: 'metadata' }
-
-    await fixture.text(`PUT ${API}/partial`, `${id}&enabled=false&${MARK}`)
-    expect(await host()).toMatchObject({
-      instances: [{ reason: 'switched_off', hasHostDrainKey: true, drain }],
-    })
-
-    await fixture.text(`PUT ${API}/partial`, `${id}&enabled=true`)
-    await fixture.text(`DELETE /cairn/v1/instance/drain?${id}&owner=host-drain`)
-    const instances = JSON.stringify([{ ip: '127.0.0.1', port: 1, ephemeral }])
-    await fixture.text(`DELETE ${API}/metadata/batch?serviceName=a&instances=${instances}&${MARK}`)
-    expect(await host()).toEqual(before)
-    expect(await fixture.text('GET /cairn/v1/service?serviceName=a')).not.toContain('host-drain')
-  },
-)
 
 const ID = 'serviceName=a&ip=127.0.0.1&port=1'
 const STEPS: Readonly<Record<string, string>> = {
@@ -53,6 +15,11 @@ const STEPS: Readonly<Record<string, string>> = {
   disable: `PUT ${API}/partial?${ID}&enabled=false`,
   enable: `PUT ${API}/partial?${ID}&enabled=true`,
   weigh: `POST /cairn/v1/instance/override?${ID}&weight=2&scope=address`,
+  offline: `POST /cairn/v1/instance/override?${ID}&enabled=false`,
+  reset: `DELETE /cairn/v1/instance/override?${ID}`,
+  remove: `DELETE /cairn/v1/instance?${ID}`,
+  unitRemove: `DELETE /cairn/v1/instance?${ID}&ownUnit=true`,
+  force: `DELETE /cairn/v1/instance/drain?${ID}&force=true`,
   host: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1&keep=false',
   keep: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1',
   endHost: `DELETE /cairn/v1/host/drain?${ID}`,
@@ -64,7 +31,10 @@ const STEPS: Readonly<Record<string, string>> = {
 }
 
 async function play(fixture: HttpFixture, steps: string): Promise<InstanceJson | undefined> {
-  for (const step of steps.split(' ')) await fixture.text(STEPS[step] ?? step)
+  for (const step of steps.split(' ')) {
+    await fixture.text(STEPS[step] ?? step)
+    fixture.clock.pass(1)
+  }
   return JSON.parse(await fixture.text('GET /cairn/v1/service?serviceName=a')).instances[0]
 }
 
@@ -73,6 +43,20 @@ test.for([
   ['host endHost', 'well'],
   ['nacos start', 'drained'],
   ['nacos end', 'well'],
+  ['nacos stop start', 'drained'],
+  ['nacos stop end start', 'well'],
+  ['nacos remove start', 'well'],
+  ['nacos unitRemove start', 'drained'],
+  ['keep remove start', 'well'],
+  ['keep unitRemove start', 'drained'],
+  ['host stop start', 'well'],
+  ['script end', 'drained'],
+  ['script force', 'well'],
+  ['offline stop start', 'off'],
+  ['offline stop reset start', 'well'],
+  ['offline remove start', 'well'],
+  ['disable offline stop start', 'off'],
+  ['disable stop start', 'well'],
   ['host dns endHost', 'draining'],
   ['host end', 'drained'],
   ['host end endHost', 'well'],
@@ -94,7 +78,7 @@ test.for([
   await using fixture = new HttpFixture()
   const instance = await play(fixture, `start ${steps}`)
   expect(instance?.isDrained ? 'drained' : instance?.state).toBe(state)
-  expect(Object.keys(instance?.metadata ?? {}).length > 0).toBe(state === 'drained')
+  expect(instance?.metadata).toEqual({})
   const listed = await fixture.text('GET /nacos/v1/ns/instance/list?serviceName=a')
   expect(listed.includes('127.0.0.1')).toBe(state === 'well' || state === 'draining')
 })
@@ -138,40 +122,21 @@ test.for([
   ])
 })
 
-test('without a quorum, a host drain ends with a warning that its rule may remain', async () => {
-  await using fixture = new HttpFixture()
-  const url = await fixture.server.listen({ host: '127.0.0.1', port: 0 })
-  const undrain = async (): Promise<string> => {
-    let text = ''
-    const write = (part: string): void => void (text += part)
-    const args: HostArgs = {
-      verb: 'undrain',
-      positionals: ['127.0.0.1'],
-      flags: new Map(),
-      output: 'table',
-      mayAsk: false,
-    }
-    await runHost(args, { url, write, writeStderr: write } as ClientCommandContext)
-    return text
-  }
-  await play(fixture, 'start host')
-  expect(await undrain()).not.toContain('may still')
-  await play(fixture, 'host')
-  vi.spyOn(fixture.member.durable as StoreClient, 'afterSync').mockRejectedValue(
-    new CairnError('unavailable', 'no quorum'),
-  )
-  expect(await undrain()).toMatch(/^undrained a .*may still be drained/s)
-  expect(await play(fixture, 'start')).toMatchObject({ state: 'well' })
-  fixture.canSave = false
-  expect(await undrain()).toContain('may still be drained')
-})
-
-test('without a quorum, a host drain drains what it can, and fails', async () => {
+test.for(['keep', 'nacos', 'weigh'])('without a quorum, "%s" fails and does nothing', async (step) => {
   const store = new MemoryStore()
   await using fixture = new HttpFixture({}, store)
   await play(fixture, 'start')
+  vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'the disk is full'))
+  expect(await fixture.text(STEPS[step] ?? '')).toMatch(/^503 .*the disk is full/)
+  expect(await play(fixture, 'start')).toMatchObject({ state: 'well', weight: 1 })
+  expect(await play(fixture, 'disable')).toMatchObject({ state: 'off' })
+})
+
+test('without a quorum, a drain stays in effect, also after a restart of the application', async () => {
+  const store = new MemoryStore()
+  await using fixture = new HttpFixture({}, store)
+  await play(fixture, 'start nacos')
   vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'no quorum'))
-  const reply = await fixture.text(STEPS['keep'] ?? '')
-  expect(reply).toMatch(/^503 .*drained 1 of .* will not outlast a restart/)
-  expect(await play(fixture, 'start')).toMatchObject({ isHostDrained: true })
+  expect(await fixture.text(STEPS['end'] ?? '')).toMatch(/^503 .*no quorum/)
+  expect(await play(fixture, 'stop start')).toMatchObject({ isDrained: true })
 })

@@ -165,8 +165,10 @@ describe('the override of a persistent instance', () => {
     expect(await restartApplication(fixture)).toBe('[2,false,{"v":"2"}]')
   })
 
-  test.each(['for=1h', 'scope=address'])('cannot have %s', async (terms) => {
+  test.each(['for=1h', 'scope=address'])('can have %s', async (terms) => {
     await using fixture = await overridden()
-    expect((await fixture.request(`POST ${OVERRIDE}?${WHO}&weight=2&${terms}`)).status).toBe(400)
+    expect((await fixture.request(`POST ${OVERRIDE}?${WHO}&weight=2&${terms}`)).status).toBe(200)
+    const { rules } = await fixture.json('GET /cairn/v1/rules')
+    expect(rules).toContainEqual(expect.objectContaining({ value: 2, until: expect.any(String) }))
   })
 })

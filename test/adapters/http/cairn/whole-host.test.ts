@@ -76,9 +76,16 @@ test("a host's drain and its end reach no further than the caller may write", as
   })
   expect(await start(3)).toEqual([0, 3])
   await http.text(`POST ${DRAIN}&${as('ops')}`)
-  await http.text(`DELETE ${DRAIN}&${as('bob')}`)
+  expect(await http.json(`DELETE ${DRAIN}&${as('bob')}`)).toMatchObject({
+    changed: false,
+    otherDrains: [{ by: 'ops' }],
+  })
+  await http.text(`DELETE ${DRAIN}&force=true&${as('bob')}`)
   expect(await start(4)).toEqual([0, 3])
-  await http.text(`DELETE ${DRAIN}&${as('ops')}`)
+  expect(await http.json(`DELETE ${DRAIN}&${as('ops')}`)).toMatchObject({
+    otherDrains: [{ by: 'ann' }],
+  })
+  await http.text(`DELETE ${DRAIN}&force=true&${as('ops')}`)
   expect(await start(5)).toEqual([5, 5])
 })
 

@@ -280,6 +280,7 @@ export function isSameRegistration(a?: Registration, b?: Registration): boolean 
 export function isSameExceptHolders(a: Instance, b: Instance): boolean {
   return (
     hasSameRouting(a, b) &&
+    a.registeredAt === b.registeredAt &&
     a.home === b.home &&
     a.importDigest === b.importDigest &&
     isSameJson(a.override, b.override) &&

@@ -217,13 +217,14 @@ test.for(SEEDS)('every reader follows the independent reasons (seed %i)', async 
     [restartAt, STEPS],
   ] as const) {
     await using http = new HttpFixture({}, store, copy)
-    // A server loads its store at once, so the first one stops at the time where clocks begin.
-    http.clock.stepWall((from - restartAt) * STEP_MS)
+    // A server loads its store at once, so the first one stops before the time where clocks begin.
+    if (from === 0) http.clock.stepWall(-60_000)
     await new Promise((resolve) => setImmediate(resolve))
     await send(http, 'PUT /nacos/v1/ns/operator/switches?entry=healthCheckEnabled&value=false')
     http.member.connections.open(CONNECTION, CLIENT)
     for (const sequence of sequences) {
       sequence.log.push('start')
+      sequence.pushed = instancesOf(http, sequence)
       http.member.subscriptions.resubscribe(
         internalGrant({ action: 'read', service: ref(sequence.name) }),
         {
@@ -237,6 +238,10 @@ test.for(SEEDS)('every reader follows the independent reasons (seed %i)', async 
     }
     for (let at = from; at < to; at++) {
       for (const sequence of sequences) await step(http, random, sequence)
+      for (const target of sequences.flatMap((one) => [one, one.twin])) {
+        for (const { key } of target.kind === 'heartbeats' ? instancesOf(http, target) : [])
+          http.member.naming.lightBeat(toWrite(ref(target.name)), key)
+      }
       http.clock.pass(STEP_MS)
       // The readers over HTTP are slow, so most seeds ask them only before the server stops.
       const isFull = seed === 0 || at === to - 1

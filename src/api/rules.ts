@@ -11,6 +11,8 @@ export interface OtherDrainJson {
   /** The label of `--owner`, which owns the rule instead of that account. */
   readonly owner?: string | undefined
   readonly at: string
+  /** Present if the caller's undrain ends the drain without `owner` and `force`. */
+  readonly isOwn?: true | undefined
 }
 
 /** A drain, or the override of one field. It ends with the first of its ends. */

@@ -210,7 +210,7 @@ async function endDrain(
     drain: isKept ? 'kept' : outcome,
     changed,
     keptClusters: keptClusters.length > 0 ? [...new Set(keptClusters)] : undefined,
-    otherDrains: otherDrainsToJson(others),
+    otherDrains: otherDrainsToJson(others, grant.account),
   }
 }
 

@@ -40,7 +40,13 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     const awaited = outcome.awaited?.map(({ ref: { namespace, group, name }, reason }) => {
       return { namespace, group, name, reason }
     })
-    return { instances, changed, isRuleChanged, awaited, otherDrains: otherDrainsToJson(remaining) }
+    return {
+      instances,
+      changed,
+      isRuleChanged,
+      awaited,
+      otherDrains: otherDrainsToJson(remaining, grant.account),
+    }
   }
   const begin = guardedEndpoint(deps, {
     route: 'POST /hosts/drain',
@@ -103,7 +109,10 @@ function endAtInstanceEndpoint({ naming, hostDrains, audit }: HttpDeps): AnyEndp
         subject,
         pending,
       )
-      return jsonReply({ changed: isChanged, otherDrains: otherDrainsToJson(remaining) })
+      return jsonReply({
+        changed: isChanged,
+        otherDrains: otherDrainsToJson(remaining, grant.account),
+      })
     },
   })
 }

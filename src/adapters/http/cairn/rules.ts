@@ -2,7 +2,7 @@ import type { OtherDrainJson, RuleJson } from '../../../api/rules.ts'
 import { booleanParam, optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseHost } from '../../../core/registry/ids.ts'
 import { parseOwner } from '../../../core/registry/owners.ts'
-import { isDrain, vacancyEndOf, type Rule } from '../../../core/registry/rules/rule.ts'
+import { isDrain, isOwnedBy, vacancyEndOf, type Rule } from '../../../core/registry/rules/rule.ts'
 import type { ListedRule } from '../../../engine/rules/rules.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { listsNamespaces } from '../auth-actions.ts'
@@ -23,7 +23,9 @@ export function rulesEndpoint({ rules, clock }: HttpDeps): AnyEndpoint {
     access: listsNamespaces,
     async handle({ host, limit }, grant) {
       const all = rules.list(grant, host).toSorted((a, b) => b.rule.at - a.rule.at)
-      const rows = await stringifyRows(clock, all.slice(0, limit), ruleToJson)
+      const rows = await stringifyRows(clock, all.slice(0, limit), (one) =>
+        ruleToJson(one, grant.account),
+      )
       return listReply({ count: all.length }, 'rules', rows)
     },
   })
@@ -44,15 +46,19 @@ export function parseUndrainOptions(params: RequestParams): {
 }
 
 /** Returns undefined for an empty list, so that the response lacks the field. */
-export function otherDrainsToJson(drains: readonly Rule[]): readonly OtherDrainJson[] | undefined {
-  return drains.length === 0 ? undefined : drains.map(ownerToJson)
+export function otherDrainsToJson(
+  drains: readonly Rule[],
+  user: string,
+): readonly OtherDrainJson[] | undefined {
+  return drains.length === 0 ? undefined : drains.map((rule) => ownerToJson(rule, user))
 }
 
-function ownerToJson({ by, label, at }: Rule): OtherDrainJson {
-  return { by, owner: label, at: isoDate(at) }
+function ownerToJson(rule: Rule, user: string): OtherDrainJson {
+  const isOwn = (isDrain(rule) && isOwnedBy(rule, { user })) || undefined
+  return { by: rule.by, owner: rule.label, at: isoDate(rule.at), isOwn }
 }
 
-function ruleToJson({ subject: { host, address }, rule }: ListedRule): RuleJson {
+function ruleToJson({ subject: { host, address }, rule }: ListedRule, user: string): RuleJson {
   const { effect, value, cluster, kind, until } = rule
   const vacancyEnd = vacancyEndOf(rule)
   return {
@@ -66,7 +72,7 @@ function ruleToJson({ subject: { host, address }, rule }: ListedRule): RuleJson 
     exempt: rule.host?.exempt.length || undefined,
     effect,
     value,
-    ...ownerToJson(rule),
+    ...ownerToJson(rule, user),
     endedBy: isDrain(rule) ? 'undrain' : 'reset',
     until: until && isoDate(until),
     endsWithRegistration: (rule.upTo !== undefined && rule.isStopHook !== true) || undefined,

@@ -21,8 +21,13 @@ export async function confirm(
   question: string,
 ): Promise<void> {
   if (!mayAsk || ask === undefined) return
-  const answer = await ask(`${sanitizeForTerminal(question)} [y/N] `)
-  if (!/^y(?:es)?$/i.test(answer.trim())) throw new Error('cancelled; nothing changed')
+  if (!(await isAgreed({ ask }, question))) throw new Error('cancelled; nothing changed')
+}
+
+/** Asks a question on a terminal. Returns false if the user declines, or nobody can be asked. */
+export async function isAgreed({ ask }: Pick<Output, 'ask'>, question: string): Promise<boolean> {
+  const answer = await ask?.(`${sanitizeForTerminal(question)} [y/N] `)
+  return /^y(?:es)?$/i.test(answer?.trim() ?? '')
 }
 
 /** Collects what a command has changed. */

@@ -6,6 +6,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { rejectMissingNamespace } from '../namespace-lookup.ts'
 import type { ProgressWithText } from '../progress.ts'
+import { reportHeldOut } from './held-out.ts'
 import { Release } from './release.ts'
 import { formatReport } from './report.ts'
 import { FileErrors, readTargets, reportErrors, type Target } from './targets.ts'
@@ -41,6 +42,8 @@ export async function runApply(
   if (args.isDryRun) return targets.some(isChanged) ? EXIT.FAILED : 0
 
   if (!args.isWaiting) return 0
+  const heldOutCode = await reportHeldOut(release.applied, context)
+  if (heldOutCode !== 0) return heldOutCode
   const listed = targets.filter(({ json }) => json !== undefined)
   const services = listed.map((target) => ({ ref: target.ref, isChanged: isChanged(target) }))
   const limit = { leftMs: release.leftMs, timeoutSeconds: args.timeoutSeconds }

@@ -18,7 +18,8 @@ import { isFileLine } from '../../../core/store/backup-files.ts'
 import { parseBackupLine } from '../../../core/store/backup-lines.ts'
 import type { EntryChange } from '../../../core/store/write.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
-import { findDrainedHost } from './drained-hosts.ts'
+import type { Subject } from '../../../core/registry/rules/subject.ts'
+import { findDrained } from './restored-drains.ts'
 
 /** The parts of a backup from which a restore is planned, collected in one pass. */
 export class BackupSummary {
@@ -32,7 +33,7 @@ export class BackupSummary {
   readonly audit: Map<string, string> = new Map()
   readonly revocations: Map<string, string> = new Map()
   readonly primaries: Map<string, string> = new Map()
-  readonly drainedHosts: Map<string, string> = new Map()
+  readonly drains: Map<string, readonly Subject[]> = new Map()
   /** The readable records of namespaces, by ID. */
   readonly namespaces: Map<string, NamedNamespace> = new Map()
   /** The keys of the services. */
@@ -52,9 +53,9 @@ export class BackupSummary {
     if (key === LOCK_KEY) this.hasRecordLock = value !== undefined
     // Every server writes these two entries at its first start.
     else if (key !== ADMINISTRATORS_KEY && key !== ANONYMOUS_KEY) this.count++
-    const host = value === undefined ? undefined : findDrainedHost(key, value)
-    if (host === undefined) this.drainedHosts.delete(key)
-    else this.drainedHosts.set(key, host)
+    const drains = value === undefined ? [] : findDrained(key, value)
+    if (drains.length === 0) this.drains.delete(key)
+    else this.drains.set(key, drains)
     if (key.startsWith(NAMESPACE_PREFIX)) this.#addNamespace({ key, value })
     else if (value === undefined) {
       const parts = [this.access, this.audit, this.revocations, this.primaries, this.services]

@@ -5,13 +5,14 @@ import {
   type CommandArgs,
   OUTPUT_FLAG,
   GUARD_FLAGS,
+  DRAIN_OWNER_FLAG,
   UNDRAIN_FLAGS,
   type GuardFlag,
 } from '../define-command.ts'
 import type { CommandUsage } from '../command-types.ts'
 
-export type HostVerb = 'list' | 'show' | 'drain' | 'undrain'
-type HostFlag = 'wait' | 'timeout' | 'keep' | 'allow-empty' | GuardFlag
+export type HostVerb = 'list' | 'show' | 'rules' | 'drain' | 'undrain'
+type HostFlag = 'wait' | 'timeout' | 'keep' | 'allow-empty' | 'owner' | 'force' | GuardFlag
 export type HostArgs = CommandArgs<HostVerb, HostFlag>
 
 export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
@@ -21,6 +22,7 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
   subcommands: {
     list: { synopsis: '[TEXT]', summary: 'list the hosts whose address contains TEXT' },
     show: { synopsis: 'HOST', summary: 'list the instances on a host' },
+    rules: { synopsis: '[HOST]', summary: 'list all drains and overrides, and what ends each' },
     drain: {
       synopsis: 'HOST',
       summary: 'take a host out of DNS and away from Nacos clients, until undrain',
@@ -28,19 +30,20 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
         wait: switchFlag('wait for all members, subscribers, DNS caches and proxies'),
         keep: switchFlag('on by default; with --keep=false, later instances get traffic'),
         'allow-empty': switchFlag('accept a host that has no instance now'),
+        ...DRAIN_OWNER_FLAG,
         ...GUARD_FLAGS,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: 'HOST',
-      summary: 'end a host drain; an instance with its own drain stays drained',
+      summary: 'end your drain of a host; an instance with its own drain stays drained',
       flags: { ...UNDRAIN_FLAGS, ...GUARD_FLAGS },
     },
   },
   notes: [
     {
-      verbs: ['show', 'drain', 'undrain'],
+      verbs: ['show', 'rules', 'drain', 'undrain'],
       text: `  HOST is an address or a host name, as instances have registered it.
 `,
     },

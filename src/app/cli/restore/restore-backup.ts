@@ -26,7 +26,7 @@ import { managedMember } from '../../cluster/member-paths.ts'
 import { readEtcdAccess } from '../../server/etcd-credentials.ts'
 import { renameStore } from '../../server/standalone-migration.ts'
 import { DURABLE_DB_FILE } from '../../server/storage.ts'
-import { describeRestoredDrains } from '../backup/drained-hosts.ts'
+import { describeRestoredDrains } from '../backup/restored-drains.ts'
 import { planRestoredPrimaries } from './primaries.ts'
 import { planAccess, type AccessPlan } from './access.ts'
 import { requireKeptViews, warnOfUnknownViews } from './views.ts'
@@ -260,7 +260,7 @@ async function restoreKeepingAuth(
   if (replacedFiles === undefined && backup.hasFiles) {
     print(`the settings in ${target} are not restored; see --with-settings`)
   }
-  const drains = describeRestoredDrains(backup.drainedHosts, current.drainedHosts)
+  const drains = describeRestoredDrains(backup.drains, current.drains)
   const views = warnOfUnknownViews(settings, { backup, current })
   for (const warning of [...primaries.warnings, ...drains, ...dns.warnings, ...views])
     print(warning)

@@ -13,6 +13,7 @@ import {
   YES_FLAG,
   OUTPUT_FLAG,
   GUARD_FLAGS,
+  DRAIN_OWNER_FLAG,
   UNDRAIN_FLAGS,
 } from '../define-command.ts'
 import {
@@ -140,11 +141,12 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       flags: {
         ...VALUES,
         metadata: valueFlag('KEY=VALUE,...', 'KEY= removes a key'),
-        enabled: choiceFlag(BOOLEAN_VALUES, 'false hides it from DNS and Nacos clients'),
-        for: valueFlag('90m|8h|7d', 'ephemeral only: undo the change after this time'),
-        address: switchFlag(
-          'ephemeral only: also change later instances at this address, for 7 days by default',
+        enabled: choiceFlag(
+          BOOLEAN_VALUES,
+          'false hides it from DNS and Nacos clients, also after a restart',
         ),
+        for: valueFlag('90m|8h|7d', 'undo the change after this time'),
+        address: switchFlag('also change later instances at this address, for 7 days by default'),
         reset: switchFlag('restore the registered values'),
         ...GUARD_FLAGS,
         ...YES_FLAG,
@@ -163,20 +165,19 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
     },
     drain: {
       synopsis: TARGET,
-      summary: 'remove an instance from DNS and from Nacos clients',
+      summary: 'take an instance out of DNS and away from Nacos clients, until undrain',
       flags: {
         nacos: switchFlag('on by default; --nacos=false leaves it to Nacos clients'),
         wait: switchFlag('return only when the instance may be stopped'),
-        owner: valueFlag('LABEL', 'label the drain'),
+        ...DRAIN_OWNER_FLAG,
         ...GUARD_FLAGS,
         ...YES_FLAG,
       },
     },
     undrain: {
       synopsis: TARGET,
-      summary: 'check a drained instance, and return it to traffic',
+      summary: 'check a drained instance, and end your drain of it',
       flags: {
-        owner: valueFlag('LABEL', 'end only a drain that has this label'),
         ...UNDRAIN_FLAGS,
         ...GUARD_FLAGS,
       },

@@ -61,16 +61,16 @@ function* describeLostContents(copy: StoreCopy, contents: ReadonlySet<string>): 
 }
 
 function* describeRisks(summary: BackupSummary): Iterable<string> {
-  const { primaries, drainedHosts, access, zoneKeys } = summary
+  const { primaries, drains, access, zoneKeys } = summary
   if (primaries.size > 0) {
     yield (
       `warning: the recorded primaries of ${primaries.size} database service(s) may be out ` +
       'of date. Check each service with: cairn primary SERVICE'
     )
   }
-  if (drainedHosts.size > 0) {
-    const hosts = listNames([...new Set(drainedHosts.values())])
-    yield `warning: this data has a drain of ${hosts}. To end one: cairn host undrain HOST`
+  if (drains.size > 0) {
+    const hosts = listNames([...new Set([...drains.values()].flat().map(({ host }) => host))])
+    yield `warning: this data has a drain on ${hosts}. To see how to end one: cairn host rules`
   }
   const valid = [...listRevivedAccess(new Map(), access), ...listRevivedKeys(new Map(), zoneKeys)]
   if (valid.length > 0)

@@ -9,7 +9,7 @@ import { makeDirectory } from '../../support/server.ts'
 const GUIDE = join(import.meta.dirname, '../../../docs/services/release.md')
 const HAS_ANSIBLE = spawnSync('sh', ['-c', 'command -v ansible-playbook']).status === 0
 const CAIRN = `#!/bin/sh
-echo "$2 $3" >>"$(dirname "$0")/calls"
+echo "$2 $3 $4 $5" >>"$(dirname "$0")/calls"
 [ "$3" != web2 ] || echo 'warning: member b did not confirm the drain' >&2
 `
 
@@ -35,6 +35,8 @@ test.skipIf(!HAS_ANSIBLE)('the play stops at a drain that is not confirmed', () 
   const script = 'ansible-playbook -i hosts --become release.yml </dev/null >log 2>&1'
   const { status } = spawnSync('sh', ['-c', script], { cwd: folder, env })
   expect(readFileSync(join(folder, 'log'), 'utf8')).toContain('did not confirm')
-  expect(readFileSync(join(folder, 'calls'), 'utf8')).toBe('drain web1\nundrain web1\ndrain web2\n')
+  expect(readFileSync(join(folder, 'calls'), 'utf8')).toBe(
+    'drain web1 --owner release\nundrain web1 --owner release\ndrain web2 --owner release\n',
+  )
   expect(status).toBe(2)
 })

@@ -90,9 +90,10 @@ export function HostPage({ host }: { host: string }) {
         {value && !refusal && <OutageNote {...value} />}
         {value && !refusal && <DrainStatus {...value} />}
       </div>
-      {rules.map(({ by, until, hasNoEnd }) => (
-        <p key={by} class="note above">
-          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}
+      {rules.map(({ by, owner, until, hasNoEnd }) => (
+        <p key={`${by} ${owner}`} class="note above">
+          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}{' '}
+          {owner !== undefined && <span class="tag long">{owner}</span>}
         </p>
       ))}
       <section class="panel">

@@ -11,6 +11,7 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { number } from '../../i18n.ts'
 import { currentRoute, linkTo } from '../../foundation/router.ts'
 import { HostPage } from './host-page.tsx'
+import { RulesPanel } from './rules-panel.tsx'
 import { hostTexts } from './texts.ts'
 
 const POLL_MS = 10_000
@@ -34,6 +35,7 @@ function HostList() {
         title={texts.title}
         note={query.value && texts.summary(query.value.count, isAdmin)}
       />
+      <RulesPanel search={search} />
       <section class="panel">
         <div class="filters">
           <Filter label={texts.filter} hint={texts.hint} />

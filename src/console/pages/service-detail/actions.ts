@@ -1,9 +1,5 @@
-import type {
-  DrainResponse,
-  InstanceJson,
-  ServiceResponse,
-  SaveWeightsBody,
-} from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse, SaveWeightsBody } from '../../../api/services.ts'
+import type { OtherDrainJson } from '../../../api/rules.ts'
 import { ApiRequestError, callRoute, sendJson } from '../../api/client.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
@@ -13,11 +9,12 @@ import { shortTime } from '../../components/time.tsx'
 import {
   isActionApplicable,
   sendInstanceAction,
-  sendKeepOffline,
   sendRemoval,
   isDisabled,
   hasOwnDrain,
   sendReturn,
+  sendUndrains,
+  type ActionResult,
   type InstanceAction,
 } from './instance-requests.ts'
 import {
@@ -28,8 +25,10 @@ import {
   type ServiceWithSubscribers,
   type ServiceIdParams,
 } from './instance-params.ts'
+import { askToEndOthers } from '../hosts/other-drains.ts'
+import { ruleTexts } from '../hosts/rule-texts.ts'
 import { detailTexts } from './admin-texts.ts'
-import { describeOverride, ownOverrideOf } from './override-note.tsx'
+import { describeOverride } from './override-note.tsx'
 import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
@@ -100,11 +99,11 @@ export class InstanceActions {
     const preview = await previewEdit(this.#serviceId, instance, { enabled: false })
     const request = this.#confirmAndAct(instance, 'drain', preview, texts.drain)
     if (!(await this.#run(request))) return
-    const { clearOfCachesAt: clearAt = '' } = await request
+    const { clearOfCachesAt: clearAt = '', changed } = await request
     const text = hasRisks(preview) ? texts.drainingDns : texts.draining
     toast(
       text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
-      () => void this.undrain(instance),
+      changed ? () => void this.#undrain(instance, { isUndo: true }) : undefined,
     )
   }
 
@@ -126,7 +125,7 @@ export class InstanceActions {
     const isOff = isDisabled(instance)
     const isDrained = hasOwnDrain(instance)
     if (!instance.isHostDrained && !(isOff && isDrained))
-      return isOff ? this.setEnabled(instance, true) : this.undrain(instance)
+      return isOff ? this.setEnabled(instance, true) : this.#undrain(instance)
     const address = formatInstanceEndpoint(instance)
     const reasons = [
       isOff && texts.wasTakenOffline,
@@ -141,15 +140,32 @@ export class InstanceActions {
       (guard) => sendReturn(this.#serviceId, instance, guard),
       { title, text, confirmText: texts.returnToService },
     )
-    if (await this.#run(request)) toast(withFailure(texts.isOnline(address), instance))
+    if (await this.#run(request)) await this.#finishReturn(instance, await request, texts.isOnline)
   }
 
-  async undrain(instance: InstanceJson): Promise<void> {
+  async #undrain(instance: InstanceJson, { isUndo = false } = {}): Promise<void> {
     const texts = serviceTexts()
     const preview = await previewEdit(this.#serviceId, instance, { undrain: true })
     const request = this.#confirmAndAct(instance, 'undrain', preview, texts.returnToService)
-    if (await this.#run(request))
-      toast(withFailure(texts.undrained(formatInstanceEndpoint(instance)), instance))
+    if (!(await this.#run(request))) return
+    const { otherDrains = [] } = await request
+    // An undo ends only the drain that it belongs to.
+    if (isUndo && otherDrains.length > 0)
+      toast(ruleTexts().othersStay(formatInstanceEndpoint(instance)))
+    else await this.#finishReturn(instance, otherDrains, texts.undrained)
+  }
+
+  /** Offers to end the `drains` of other owners, and then says whether the instance is back. */
+  async #finishReturn(
+    instance: InstanceJson,
+    drains: readonly OtherDrainJson[],
+    describeReturn: (address: string) => string,
+  ): Promise<void> {
+    const subject = formatInstanceEndpoint(instance)
+    if (await askToEndOthers({ subject, drains })) {
+      if (!(await this.#run(sendUndrains(this.#serviceId, instance, { force: true })))) return
+    } else if (drains.length > 0) return toast(ruleTexts().othersStay(subject))
+    toast(withFailure(describeReturn(subject), instance))
   }
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
@@ -164,12 +180,8 @@ export class InstanceActions {
     toast(text(formatInstanceEndpoint(instance)), () => void this.setEnabled(instance, !enabled))
   }
 
-  async keepOffline(instance: InstanceJson): Promise<void> {
-    await this.#run(sendGuarded((guard) => sendKeepOffline(this.#serviceId, instance, guard)))
-  }
-
   async clearOverride(instance: InstanceJson): Promise<void> {
-    const override = ownOverrideOf(instance)
+    const { override } = instance
     const lines = override ? describeOverride(override, instance) : []
     await confirmAndClearOverride(this.#serviceId, instance, lines)
     this.#refetch()
@@ -266,7 +278,7 @@ export class InstanceActions {
     action: InstanceAction,
     preview: RiskPreview,
     confirmText: string,
-  ): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
+  ): Promise<ActionResult> {
     return confirmAndSend(
       preview,
       (guard) => sendInstanceAction(this.#serviceId, instance, action, guard),

@@ -156,10 +156,6 @@ export const detailTexts = defineTexts(
       'Draining removes it from DNS. Taking it offline also hides it from Nacos clients.',
     removeOverrideTitle: (address: string) => `Remove the override of ${address}?`,
     removeOverrideText: (values: string) => `The registered values replace these: ${values}`,
-    offlineUntilRestart:
-      'Offline only for this registration. If the application restarts and registers again, ' +
-      'it can receive traffic.',
-    keepOffline: 'Keep offline after restarts',
     offlineUntil: (time: string) =>
       `Stays offline until ${time}, even if the application restarts.`,
     reinstate: 'Reinstate',
@@ -199,8 +195,6 @@ export const detailTexts = defineTexts(
       '摘流可将其从 DNS 中移除；下线后 Nacos 客户端也不再使用它。',
     removeOverrideTitle: (address) => `取消 ${address} 的覆盖？`,
     removeOverrideText: (values) => `以下值将恢复为注册时的值：${values}`,
-    offlineUntilRestart: '下线仅对本次注册有效。应用重启并重新注册后，可能再次接收流量。',
-    keepOffline: '重启后保持下线',
     offlineUntil: (time) => `${time} 之前保持下线，应用重启也不受影响。`,
     reinstate: '恢复主库资格',
     reinstateTitle: (address) => `允许 ${address} 重新成为主库？`,

@@ -12,7 +12,7 @@ import {
   instanceParamsOf,
   type ServiceIdParams,
 } from './instance-params.ts'
-import { describeOverride, ownOverrideOf } from './override-note.tsx'
+import { describeOverride } from './override-note.tsx'
 import { findSharedOwner, instanceOwners, OwnerMark } from './owners.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
 
@@ -61,7 +61,7 @@ export function InstanceDetails(props: Props & { serviceId: ServiceIdParams }) {
   const { serviceId, service, instance } = props
   const texts = detailTexts()
   const { ip, cluster, isEphemeral, heardAt, metadata } = instance
-  const override = ownOverrideOf(instance)
+  const { override } = instance
   const role = roleOf(service, instance)
   const pairs = Object.entries(metadata)
   return (

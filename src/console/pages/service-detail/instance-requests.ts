@@ -1,3 +1,4 @@
+import type { OtherDrainJson } from '../../../api/rules.ts'
 import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
 import { ApiRequestError, callRoute, type ApiParams } from '../../api/client.ts'
 import {
@@ -9,6 +10,8 @@ import {
 
 /** A reversible operator action on an instance. */
 export type InstanceAction = 'drain' | 'undrain' | 'off' | 'on'
+
+export type ActionResult = Pick<DrainResponse, 'changed' | 'clearOfCachesAt' | 'otherDrains'>
 
 export const INVERSE_ACTION: Readonly<Record<InstanceAction, InstanceAction>> = {
   drain: 'undrain',
@@ -26,7 +29,7 @@ export async function sendInstanceAction(
   instance: InstanceId,
   action: InstanceAction,
   guard: ApiParams,
-): Promise<Pick<DrainResponse, 'clearOfCachesAt'>> {
+): Promise<ActionResult> {
   const params = { ...instanceParamsOf(serviceId, instance), ...guard }
   if (action === 'drain') return callRoute('POST /instance/drain', { ...params, nacos: true })
   if (action === 'undrain') return callRoute('DELETE /instance/drain', params)
@@ -55,29 +58,31 @@ export async function sendRemoval(
   }
 }
 
-/** Keeps an ephemeral instance offline when its client registers it anew. */
-export async function sendKeepOffline(
-  serviceId: ServiceIdParams,
-  instance: InstanceId,
-  guard: ApiParams,
-): Promise<void> {
-  const params = { ...instanceParamsOf(serviceId, instance), ...guard }
-  await callRoute('POST /instance/override', { ...params, enabled: false, scope: 'address' })
-}
-
 /**
- * Ends everything with which an operator keeps an instance out of traffic. Only the first step can
- * be refused, because the guard never refuses the end of a drain.
+ * Brings an instance online and ends the user's drains of it. Returns the drains that remain. Only
+ * the first step can be refused, because the guard never refuses the end of a drain.
  */
 export async function sendReturn(
   serviceId: ServiceIdParams,
   instance: InstanceJson,
   guard: ApiParams,
-): Promise<void> {
+): Promise<readonly OtherDrainJson[]> {
   if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on', guard)
-  if (hasOwnDrain(instance)) await sendInstanceAction(serviceId, instance, 'undrain', guard)
-  if (instance.isHostDrained)
-    await callRoute('DELETE /host/drain', instanceParamsOf(serviceId, instance))
+  return sendUndrains(serviceId, instance, guard)
+}
+
+/** Ends an instance's own drains, and exempts it from its host's. Returns those that remain. */
+export async function sendUndrains(
+  serviceId: ServiceIdParams,
+  instance: InstanceJson,
+  options: ApiParams,
+): Promise<readonly OtherDrainJson[]> {
+  const params = { ...instanceParamsOf(serviceId, instance), ...options }
+  const responses = [
+    hasOwnDrain(instance) ? await callRoute('DELETE /instance/drain', params) : undefined,
+    instance.isHostDrained && (await callRoute('DELETE /host/drain', params)),
+  ]
+  return responses.flatMap((response) => response?.otherDrains ?? [])
 }
 
 /** Returns true if an instance would be offline without its drains. */

@@ -18,7 +18,7 @@ import type { InstanceActions } from './actions.ts'
 import { detailTexts } from './admin-texts.ts'
 import { InstanceTags } from './instance-details.tsx'
 import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
-import { OverrideNote, ownOverrideOf } from './override-note.tsx'
+import { OverrideNote } from './override-note.tsx'
 import { instanceOwners } from './owners.tsx'
 import { describeCheckError } from '../../components/check-error-texts.ts'
 import { drainTexts, instanceNoteTexts } from './note-texts.tsx'
@@ -62,7 +62,8 @@ export function InstanceTableRow(props: Props) {
   const using = lastWarning === undefined ? subscriberWarning(service, instance) : undefined
   const note = noteOf(instance, lastWarning ?? using)
   const disabledReason = readOnlyReason(mayWrite)
-  const hasMore = note !== undefined || isOfflineByOverride(instance) || details !== false
+  const offlineUntil = offlineUntilOf(instance)
+  const hasMore = note !== undefined || offlineUntil !== undefined || details !== false
   // On phones the weight field has no column of its own.
   const field = (
     <WeightField
@@ -113,7 +114,9 @@ export function InstanceTableRow(props: Props) {
                 </span>
               </div>
             )}
-            <OfflineNote {...{ instance, actions, disabledReason }} />
+            {offlineUntil !== undefined && (
+              <p class="note">{detailTexts().offlineUntil(shortTime(offlineUntil))}</p>
+            )}
             {details}
           </td>
         </tr>
@@ -190,7 +193,7 @@ function Buttons({
   const texts = serviceTexts()
   const { state } = instance
   const isOff = isDisabled(instance)
-  const isOverridden = ownOverrideOf(instance) !== null
+  const isOverridden = Boolean(instance.override)
   return (
     <>
       {state === 'well' && (
@@ -240,28 +243,9 @@ function Buttons({
   )
 }
 
-/** Returns true if an operator took an ephemeral instance offline, which a restart can undo. */
-function isOfflineByOverride({ override, copiedFrom, isEphemeral }: InstanceJson): boolean {
-  return isEphemeral && override?.set.enabled === false && copiedFrom === undefined
-}
-
-function OfflineNote({ instance, actions, disabledReason }: ButtonProps) {
-  if (instance.isDrained || !isOfflineByOverride(instance)) return null
-  const texts = detailTexts()
-  const until = instance.override?.scope === 'address' && instance.override.ends['enabled']
-  if (typeof until === 'string') return <p class="note">{texts.offlineUntil(shortTime(until))}</p>
-  return (
-    <div class="note">
-      <span>{texts.offlineUntilRestart}</span>
-      <span class="end">
-        <ActionButton
-          text={texts.keepOffline}
-          disabledReason={disabledReason}
-          act={() => actions.keepOffline(instance)}
-        />
-      </span>
-    </div>
-  )
+/** Returns when an instance comes online again, if it was taken offline for a limited time. */
+function offlineUntilOf({ override }: InstanceJson): string | undefined {
+  return override?.set.enabled === false ? override.ends['enabled'] : undefined
 }
 
 function NoteButton(props: ButtonProps & { readonly using: string | undefined }) {

@@ -7,7 +7,6 @@ import { toastOnError, readOnlyReason } from '../../components/error-toast.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { FormDialog } from '../../components/form-dialog.tsx'
-import { DRAIN_MARKS } from './override-note.tsx'
 import { OwnerWarning, policyOwners } from './owners.tsx'
 import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
 import { metadataTexts } from './texts.tsx'
@@ -102,19 +101,13 @@ interface DialogProps extends MetadataTarget {
 export function MetadataDialog({ pairs, owners, onClose, ...target }: DialogProps) {
   const texts = metadataTexts()
   const { submit } = useMetadataEdit(target, pairs)
-  // A drain adds its marks to the metadata, and only its end removes them, so they get no row.
-  const isMark = ([key]: Pair): boolean =>
-    target.instance?.isDrained === true && DRAIN_MARKS.has(key)
-  const marks = Object.entries(pairs).filter(isMark)
-  const [rows, setRows] = useState<readonly Pair[]>(
-    Object.entries(pairs).filter((pair) => !isMark(pair)),
-  )
+  const [rows, setRows] = useState<readonly Pair[]>(Object.entries(pairs))
   const name =
     target.instance === undefined
       ? target.serviceId.serviceName
       : formatInstanceEndpoint(target.instance)
   const keys = target.instance === undefined ? [...STORED_POLICY_KEYS.keys()] : []
-  const to = Object.fromEntries([...filledPairs(rows), ...marks])
+  const to = Object.fromEntries(filledPairs(rows))
   return (
     <FormDialog
       name="metadata"

@@ -2,16 +2,13 @@ import type { InstanceJson, OverrideJson } from '../../../api/services.ts'
 import { shortTime } from '../../components/time.tsx'
 import { serviceTexts } from './texts.tsx'
 
-/** The metadata keys with which the server shows an instance's drains to Nacos clients. */
-export const DRAIN_MARKS: ReadonlySet<string> = new Set(['host-drain', 'instance-drain'])
-
 /**
  * Shows which operator overrode an instance's weight, enabled flag or metadata. The tooltip lists
  * each overridden value beside the value that was registered. A persistent instance usually has no
  * client whose values could be overridden, so it is called edited.
  */
 export function OverrideNote({ instance }: { readonly instance: InstanceJson }) {
-  const override = ownOverrideOf(instance)
+  const { override } = instance
   if (override === undefined || override === null) return null
   const { setBy, editedBy } = serviceTexts()
   return (
@@ -56,13 +53,4 @@ export function describeOverride(
           : compare(label, format(value), format(reported))
       return end === undefined ? line : `${line} ${until(shortTime(end))}`
     })
-}
-
-/** Returns an instance's override without the values that only show its drains. */
-export function ownOverrideOf({ override, isDrained }: InstanceJson): InstanceJson['override'] {
-  if (!override || !isDrained) return override ?? null
-  const { weight, metadata = {} } = override.set
-  const rest = Object.fromEntries(Object.entries(metadata).filter(([key]) => !DRAIN_MARKS.has(key)))
-  const isEmpty = weight === undefined && Object.keys(rest).length === 0
-  return isEmpty ? null : { ...override, set: { weight, metadata: rest } }
 }

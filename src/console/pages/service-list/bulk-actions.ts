@@ -1,5 +1,5 @@
 import type { InstanceJson, ServiceSummaryJson } from '../../../api/services.ts'
-import { callRoute } from '../../api/client.ts'
+import { callRoute, type ApiParams } from '../../api/client.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmPreview, runGuardedJob } from '../../components/guard.ts'
@@ -11,7 +11,10 @@ import {
   type InstanceAction,
   isDisabled,
 } from '../service-detail/instance-requests.ts'
-import type { ServiceIdParams } from '../service-detail/instance-params.ts'
+import { formatInstanceEndpoint, type ServiceIdParams } from '../service-detail/instance-params.ts'
+import { askToEndOthers, type RemainingDrains } from '../hosts/other-drains.ts'
+import { ruleTexts } from '../hosts/rule-texts.ts'
+
 import { bulkTexts } from './texts.ts'
 import { mergeReports, riskQuestion, type RiskPreview } from '../../components/risks.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
@@ -39,12 +42,12 @@ export async function applyBulkAction(
   if (!(await toastOnError(lookup.then((lists) => (targets = lists.flat()))))) return
   const select = (step: InstanceAction): readonly Target[] =>
     targets.filter(({ instance }) => isActionApplicable(instance, step))
-  if (action !== 'undrain') return run(select(action), action, preview)
+  if (action !== 'undrain') return run(select(action), action, { confirmed: preview })
   const step = select(action).length > 0 ? action : 'on'
   const { length } = targets.filter(
     ({ instance }) => instance.isHostDrained ?? (step !== 'on' && isDisabled(instance)),
   )
-  await run(select(step), step, preview, length === 0 ? '' : ` ${bulkTexts().stillOut(length)}`)
+  await run(select(step), step, { note: length === 0 ? '' : ` ${bulkTexts().stillOut(length)}` })
 }
 
 /** Returns the server's preview of taking all instances of some services out of traffic. */
@@ -67,26 +70,47 @@ async function targetsOf(
   return instances.map((instance) => ({ serviceId, instance }))
 }
 
+interface RunOptions {
+  readonly confirmed?: RiskPreview
+  readonly note?: string
+  /** An undo does not offer to end the drains of other owners. */
+  readonly isUndo?: boolean
+}
+
 async function run(
   targets: readonly Target[],
   action: InstanceAction,
-  confirmed: RiskPreview = {},
-  note = '',
+  { confirmed = {}, note = '', isUndo = false }: RunOptions,
 ): Promise<void> {
   const texts = bulkTexts()
   if (targets.length === 0) {
     toast(texts.nothingToDo + note)
     return
   }
-  const { done, error } = await runGuardedJob(
-    texts.inProgress[action],
-    targets,
-    ({ serviceId, instance }, guard) => sendInstanceAction(serviceId, instance, action, guard),
-    confirmed,
-  )
-  const summary = texts.done[action](done.length) + note
-  const rest = targets.length - done.length
-  const text = rest === 0 ? summary : `${summary} ${texts.unchanged(rest)} ${error ?? ''}`
+  const held = new Map<Target, RemainingDrains>()
+  const send = async (target: Target, options: ApiParams): Promise<void> => {
+    const { serviceId, instance } = target
+    const { otherDrains: drains } = await sendInstanceAction(serviceId, instance, action, options)
+    const subject = `${serviceId.serviceName} ${formatInstanceEndpoint(instance)}`
+    if (drains === undefined) held.delete(target)
+    else held.set(target, { subject, drains })
+  }
+  const own = await runGuardedJob(texts.inProgress[action], targets, send, confirmed)
+  const endsOthers = !isUndo && (await askToEndOthers(...held.values()))
+  const forced = endsOthers
+    ? await runGuardedJob(texts.inProgress[action], [...held.keys()], (target, guard) =>
+        send(target, { ...guard, force: true }),
+      )
+    : undefined
+
+  const done = own.done.filter((target) => !held.has(target))
+  const error = own.error ?? forced?.error
+  const heldNote = held.size === 0 ? '' : ` ${ruleTexts().instancesStay(held.size)}`
+  const summary = texts.done[action](done.length) + heldNote + note
+  const rest = targets.length - own.done.length
+  const text = [summary, rest > 0 && texts.unchanged(rest), error].filter(Boolean).join(' ')
   const report = error === undefined ? toast : toastFailure
-  report(text, done.length === 0 ? undefined : () => void run(done, INVERSE_ACTION[action]))
+  const undo = (): void => void run(done, INVERSE_ACTION[action], { isUndo: true })
+  // Nobody can bring back a drain in another's name.
+  report(text, done.length === 0 || endsOthers ? undefined : undo)
 }

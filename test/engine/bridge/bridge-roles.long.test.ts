@@ -18,6 +18,7 @@ import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
 import { MemoryEphemeralStore } from '../memory-ephemeral-store.ts'
 import { MemberRegistry } from './member-registry.ts'
+import { drain, undrain } from '../rules/operator.ts'
 
 const DB = ref('db')
 const PRIMARY: ProbeResult = { ...PASSED, role: 'primary' }
@@ -133,8 +134,8 @@ test('both sides give the same answers for random routes, roles, drains and heal
     if (n > 1 && pick(true, false)) await naming.deregister(toWrite(DB), key)
     setResults(east, { [n]: pick(PRIMARY, REPLICA, REPLICA, DEAD) })
     await naming.register(toWrite(DB), persistent(n, { metadata, pending: true }))
-    if (pick(true, false, false, false)) await naming.drain(toWrite(DB), key)
-    else await naming.undrain(toWrite(DB), key)
+    if (pick(true, false, false, false)) await drain(east.member, DB, key)
+    else await undrain(east.member, DB, key)
     await pass(east, 6 * SECOND)
     expect([round, ...answers(west)]).toEqual([round, ...answers(east)])
     seen.add(answers(east).join())
@@ -236,7 +237,7 @@ test('a remote route never takes a local instance out of DNS', async () => {
 test('exported instances carry their role, and only the primary is left undrained', async () => {
   const { east } = await bridgedDatabase()
   const service = findService(east.member.registry.snapshot, DB)
-  const exported = service === undefined ? [] : exportableInstances(service)
+  const exported = service === undefined ? [] : exportableInstances(service, true)
   expect(exported.map(({ metadata }) => Object.fromEntries(metadata))).toEqual([
     { 'cairn.role': 'primary' },
     { 'cairn.role': 'replica', 'dns.drain': 'true' },
@@ -249,7 +250,7 @@ test('a primary that also registers itself is exported once, and undrained', asy
   await pass(east, 3 * SECOND)
   const service = findService(east.member.registry.snapshot, DB)
   expect(service?.instances.size).toBe(3)
-  const local = service === undefined ? [] : exportableInstances(service)
+  const local = service === undefined ? [] : exportableInstances(service, true)
   const exports = selectExports({ local, remote: [], exported: new Set() })
   expect(exports.map(({ ip, metadata }) => [ip, metadata.has('dns.drain')])).toEqual([
     ['10.0.0.1', false],

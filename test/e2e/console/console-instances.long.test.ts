@@ -193,7 +193,7 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       await dialog.waitFor()
       expect(await dialog.getByRole('button').allInnerTexts()).toEqual(['Cancel', 'Take offline'])
       await dialog.getByRole('button', { name: 'Take offline' }).click()
-      await page.getByRole('button', { name: 'Keep offline after restarts' }).waitFor()
+      await page.getByText('10.0.0.1:8080 is offline.').waitFor()
 
       client[Symbol.dispose]()
       await eventually(async () => {

@@ -242,16 +242,15 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
     })
   })
 
-  test('an ephemeral instance can be kept offline across restarts', async () => {
+  test('an ephemeral instance stays offline across restarts', async () => {
     for (const ip of ['127.0.4.1', '127.0.4.2']) await api().register('app', ip, 80, EPHEMERAL)
     await browser.visit(urlOf('app'), async (page) => {
       await button(page, 'More actions for 127.0.4.1:80').click()
       await button(page, 'Take offline').click()
-      // A click below a menu that has just closed would count as half of a double click.
-      await button(page, 'Keep offline after restarts').press('Enter')
-      await page.getByText('even if the application restarts').waitFor()
+      await page.getByText('127.0.4.1:80 is offline.').waitFor()
       expect(await restartApp()).toMatchObject({ off: 1 })
-      await button(page, 'Return to service').click()
+      // A click below a menu that has just closed would count as half of a double click.
+      await button(page, 'Return to service').press('Enter')
       await page.getByText('127.0.4.1:80 is online.').waitFor()
       expect(await restartApp()).toMatchObject({ off: 0, overrides: [] })
     })

@@ -16,7 +16,8 @@ function remove(member: Engine, instance: Instance) {
 function drain(member: Engine, { key, ip, port }: Instance) {
   return member.guardedChanges.editService(toWrite(SERVICE), PLAIN, {
     intend: () => ({ edit: (one) => (one.key === key ? { ...one, enabled: false } : one) }),
-    write: async (grant) => member.instanceDrains.begin(grant, { ip, port }, { coversNacos: false }),
+    write: async (grant) =>
+      member.instanceDrains.begin(grant, { ip, port }, { coversNacos: false }),
   })
 }
 

@@ -148,6 +148,9 @@ test.each([
   const fixture = new RoutingFixture()
   const { clock, registry } = fixture
   fixture.route(metadata)
-  using drains = new DrainSchedule({ clock } as unknown as EnginePorts, registry, { ttl: 60, answers: 0 })
+  using drains = new DrainSchedule({ clock } as unknown as EnginePorts, registry, {
+    ttl: 60,
+    answers: 0,
+  })
   expect(drains.plan(DB, instance(1).key).clearAt - clock.wall()).toBe(waitMs + 3_000)
 })

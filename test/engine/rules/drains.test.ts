@@ -166,9 +166,7 @@ test("a drain respects the namespace's TTL", async () => {
   const namespaces = new Map([[shop.namespace, { ttl: 60 }]])
   const built = await build({ answers: { ttl: 1, answers: 0, namespaces } })
   await built.member.naming.register(toWrite(shop), ONE)
-  expect((await drain(built.member, shop, ONE.key))?.outAt).toBe(
-    built.clock.wall() + 60_000,
-  )
+  expect((await drain(built.member, shop, ONE.key))?.outAt).toBe(built.clock.wall() + 60_000)
 })
 
 test('a process stall postpones the time at which caches are clear', async () => {

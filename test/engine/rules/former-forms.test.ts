@@ -60,7 +60,10 @@ const DRAINED_RECORD = JSON.stringify({
 test('a stored drain holds at once, becomes a rule, and ends by an undrain without a label', async () => {
   const { member, clock } = await build()
   await store(member, { key: instanceRecordKey(WEB, FIXED.key), value: DRAINED_RECORD })
-  expect(member.registry.find(WEB, FIXED.key)).toMatchObject({ enabled: false, metadata: new Map() })
+  expect(member.registry.find(WEB, FIXED.key)).toMatchObject({
+    enabled: false,
+    metadata: new Map(),
+  })
   await pass(clock, 1_000)
   expect(member.registry.find(WEB, FIXED.key)?.former).toBeUndefined()
   await restart(member, clock, FIXED)
@@ -92,7 +95,10 @@ test('a host rule of 0.11.0 keeps its end', async () => {
   expect(drainsAt(member, FIXED)).toBe('host')
   await pass(clock, 61_000)
   expect(drainsAt(member, FIXED)).toBe('')
-  expect([...(await listStored(member, 'decision/')), ...(await listStored(member, 'host-drain/'))]).toEqual([])
+  expect([
+    ...(await listStored(member, 'decision/')),
+    ...(await listStored(member, 'host-drain/')),
+  ]).toEqual([])
 })
 
 test('an address that 0.6.0 has kept is drained until host undrain, and keeps no service', async () => {
@@ -120,13 +126,17 @@ test('the records that 0.12.0 would read have a copy of each drain, which is no 
   const { member } = built
   await member.naming.register(toWrite(WEB), FIXED)
   await member.hostDrains.begin(ADMIN, HOST)
-  expect(await listStored(member, 'instance/')).toEqual([expect.stringContaining('"enabled":false')])
+  expect(await listStored(member, 'instance/')).toEqual([
+    expect.stringContaining('"enabled":false'),
+  ])
   expect(await listStored(member, 'host-drain/')).toHaveLength(1)
   member[Symbol.dispose]()
   const { member: restarted } = await build({ clock: built.clock }, undefined, built.store)
   expect(restarted.rules.list(ADMIN)).toHaveLength(1)
   await restarted.hostDrains.end(ADMIN, HOST.host, OWN)
-  expect(await listStored(restarted, 'instance/')).toEqual([expect.stringContaining('"enabled":true')])
+  expect(await listStored(restarted, 'instance/')).toEqual([
+    expect.stringContaining('"enabled":true'),
+  ])
   expect(await listStored(restarted, 'host-drain/')).toEqual([])
 })
 
@@ -164,7 +174,10 @@ test('beside a member of 0.12.0, decisions travel in its forms, and become rules
   expect(sent?.value).not.toContain('copiedAt')
   expect(await listStored(member, 'decision/')).toEqual([])
   await member.hostDrains.end(ADMIN, HOST.host, OWN)
-  expect([drainsAt(member, BEATING), await listStored(member, 'host-drain/')]).toEqual(['instance', []])
+  expect([drainsAt(member, BEATING), await listStored(member, 'host-drain/')]).toEqual([
+    'instance',
+    [],
+  ])
   await upgrade()
   await restart(member, clock, BEATING)
   expect(drainsAt(member, BEATING)).toBe('instance')
@@ -181,7 +194,7 @@ test('beside a member of 0.12.0, what its forms cannot hold is refused', async (
   member[Symbol.dispose]()
 })
 
-test("a later registration on a member that has missed a drain does not end that drain", async () => {
+test('a later registration on a member that has missed a drain does not end that drain', async () => {
   const { member, deliver, lastSent } = await startMixed()
   const plain = lastSent()
   await drain(member, WEB, BEATING.key, { coversNacos: true })

@@ -288,7 +288,10 @@ describe('an override of an address', () => {
     // Each rule removes a key, so the instance's own metadata stays small.
     const setKeys = async (round: number): Promise<void> => {
       const keys = Array.from({ length: 30 }, (_, i) => [`${round}-${i}-${'x'.repeat(200)}`, 'v'])
-      await member.naming.register(toWrite(ORDERS), { ...REPORTED, metadata: new Map(keys as never) })
+      await member.naming.register(toWrite(ORDERS), {
+        ...REPORTED,
+        metadata: new Map(keys as never),
+      })
       await set(member, { metadata: new Map() }, { isForAddress: true })
     }
     const fill = async (): Promise<void> => {

@@ -82,7 +82,8 @@ export class SimOperator {
     try {
       const changed = await request
       // An override of an instance that has left meanwhile changes nothing.
-      if (!Array.isArray(changed) || changed.length > 0) order.acknowledgedAt = this.#sim.clock.now()
+      if (!Array.isArray(changed) || changed.length > 0)
+        order.acknowledgedAt = this.#sim.clock.now()
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
     }

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { Nacos } from '../../../src/client/index.ts'
 import { hasEtcd, NO_ETCD } from '../../support/etcd-process.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { HANG_MS, runCairn, type CairnRunResult, type TestServer } from '../../support/server.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { Cluster } from '../../support/test-cluster.ts'
@@ -136,3 +137,26 @@ test.skipIf(!hasEtcd)(
     expect(callers.failures).toEqual([])
   },
 )
+
+test.skipIf(!hasEtcd)(`without a quorum, no command changes a rule ${NO_ETCD}`, async () => {
+  await using cluster = await Cluster.start(['a', 'b', 'c'])
+  const [a] = cluster.servers as [TestServer]
+  await cairn(a, 'health --wait 60')
+  for (const ip of [STAYING, DRAINED]) await new NacosApi(a.url).register('web', ip, 80, EPHEMERAL)
+  const instance = `web ${DRAINED}:80`
+  for (const line of [`host drain ${DRAINED}`, `instance drain ${instance}`])
+    expect(await cairn(a, line)).toMatchObject({ code: 0 })
+  await cluster.etcd[Symbol.asyncDispose]()
+  const lines = [
+    `host drain ${DRAINED} --owner repair`,
+    `host undrain ${DRAINED}`,
+    `host undrain ${DRAINED} --wait`,
+    `instance drain ${instance} --owner repair`,
+    `instance undrain ${instance}`,
+    `instance set ${instance} --weight 2`,
+  ]
+  const results = await Promise.all(lines.map((line) => cairn(a, line)))
+  const refusal = { code: 75, stdout: '', stderr: expect.stringContaining('quorum') }
+  expect(results).toEqual(lines.map(() => refusal))
+  expect(JSON.parse((await cairn(a, 'host rules -o json')).stdout)).toHaveLength(2)
+})

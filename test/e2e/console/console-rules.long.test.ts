@@ -49,7 +49,7 @@ describe.skipIf(!HAS_CHROMIUM)('rules in the console (skipped without Chromium)'
     await asAnn('host drain 127.0.1.9 --allow-empty --owner repair')
     await asAnn('host drain 127.0.1.9 --allow-empty')
     await api().call('DELETE', '/nacos/v1/ns/instance?serviceName=listed&ip=127.0.1.1&port=80')
-    await browser.visit(`${server().url}/#/hosts?search=127.0.1.`, async (page) => {
+    await browser.visit(`${server().url}/#/hosts`, async (page) => {
       const table = page.getByRole('table', { name: 'Drains and overrides' })
       const end = async (row: RegExp, line: RegExp): Promise<void> => {
         await button(table.getByRole('row', { name: row }), 'End').press('Enter')

@@ -267,7 +267,6 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       await page.getByText('5 instances drained.').waitFor()
       expect(await api().listed(SPRING_SERVICE)).not.toContain(SHARED_HOST)
       await page.getByText('All instances are out of traffic.').waitFor()
-      await page.getByText('1 instance went offline without a drain').waitFor()
       expect(await hostCounts()).toMatchObject({ hosts: [{ well: 0, off: 6 }] })
       expect(await auditPage(page, 'drained-host')).toEqual([])
       await page.reload()

@@ -28,6 +28,7 @@ import {
   restoreHost,
   hostRowKey,
 } from './drain-host.ts'
+import { RulesPanel } from './rules-panel.tsx'
 import { hostTexts } from './texts.ts'
 import { isDisabled } from '../service-detail/instance-requests.ts'
 import { toastOnError } from '../../components/error-toast.ts'
@@ -96,9 +97,12 @@ export function HostPage({ host }: { host: string }) {
           {owner !== undefined && <span class="tag long">{owner}</span>}
         </p>
       ))}
-      <section class="panel">
-        <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
-      </section>
+      <div class="stack">
+        <section class="panel">
+          <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
+        </section>
+        <RulesPanel ip={host} />
+      </div>
       {me.value?.maySeeCallers === true && isIpAddress(host) && <LookupsPanel ip={host} />}
       {targets && (
         <DrainDialog {...{ host, targets, refetch }} onClose={() => setTargets(undefined)} />

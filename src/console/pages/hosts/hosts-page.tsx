@@ -35,21 +35,23 @@ function HostList() {
         title={texts.title}
         note={query.value && texts.summary(query.value.count, isAdmin)}
       />
-      <RulesPanel search={search} />
-      <section class="panel">
-        <div class="filters">
-          <Filter label={texts.filter} hint={texts.hint} />
-        </div>
-        <QueryResult query={query}>
-          {(list) =>
-            list.count > 0 ? (
-              <HostTable {...list} />
-            ) : (
-              <p class="empty-page">{search === '' ? texts.none(isAdmin) : texts.noMatches}</p>
-            )
-          }
-        </QueryResult>
-      </section>
+      <div class="stack">
+        <RulesPanel />
+        <section class="panel">
+          <div class="filters">
+            <Filter label={texts.filter} hint={texts.hint} />
+          </div>
+          <QueryResult query={query}>
+            {(list) =>
+              list.count > 0 ? (
+                <HostTable {...list} />
+              ) : (
+                <p class="empty-page">{search === '' ? texts.none(isAdmin) : texts.noMatches}</p>
+              )
+            }
+          </QueryResult>
+        </section>
+      </div>
     </>
   )
 }

@@ -19,15 +19,15 @@ const POLL_MS = 10_000
 /** The panel begins with this many rules, so that the hosts below it stay in view. */
 const NEWEST_COUNT = 5
 
-/** Lists the drains and overrides of the hosts that match `search`. It is hidden without any. */
-export function RulesPanel({ search }: { readonly search: string }) {
+/** Lists the drains and overrides of one host, or of all. It is hidden without any. */
+export function RulesPanel({ ip }: { readonly ip?: string }) {
   const texts = ruleTexts()
   const [showsAll, setShowsAll] = useState(false)
-  const { value, refetch } = useQuery('GET /rules', {}, ({ subject }) => subject === 'instance')
+  const { value, refetch } = useQuery('GET /rules', { ip }, ({ subject }) => subject === 'instance')
   // Poll, because a rule without an instance causes no change event.
   usePolling(refetch, POLL_MS)
-  const rules = value?.rules.filter(({ ip }) => ip.includes(search.trim().toLowerCase())) ?? []
-  if (value === undefined || rules.length === 0) return null
+  if (value === undefined || value.count === 0) return null
+  const { count, rules } = value
   const shown = showsAll ? rules : rules.slice(0, NEWEST_COUNT)
   const showAll = shown.length < rules.length && (
     <Button
@@ -52,8 +52,8 @@ export function RulesPanel({ search }: { readonly search: string }) {
         isHigh={() => true}
         row={(rule) => <Row rule={rule} refetch={refetch} />}
       />
-      {showsAll && value.count > value.rules.length && (
-        <p class="foot">{hostTexts().onlyFirst(value.rules.length)}</p>
+      {showsAll && count > rules.length && (
+        <p class="foot">{hostTexts().onlyFirst(rules.length)}</p>
       )}
     </Panel>
   )

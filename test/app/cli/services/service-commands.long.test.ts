@@ -463,7 +463,7 @@ test('drain --wait returns after the caches expire, and fails if the drain is en
   fixture.clock.pass(2_500)
   const waiting = cairn('instance drain web :80', { wait: 'true' })
   const undo = (): Promise<unknown> =>
-    fixture.json('DELETE /cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80')
+    fixture.json('DELETE /cairn/v1/instance/drain?serviceName=web&ip=127.0.0.1&port=80&force=true')
   const revision = fixture.member.registry.snapshot.revision
   await expect.poll(() => fixture.member.registry.snapshot.revision).not.toBe(revision)
   await undo()

@@ -64,7 +64,7 @@ export class Rules {
       )
     const distinct = [...new Map(subjects.map((one) => [rulesKey(one), one])).values()]
     if (former.hasOlderMember) return former.edit(context, distinct, editLive)
-    await former.convert(distinct)
+    await former.convert(distinct, 'edit')
     const changed = await durable.write(context, () => {
       const edited = distinct.flatMap((subject) => {
         const before = book.get(subject)

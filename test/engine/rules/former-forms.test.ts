@@ -146,6 +146,7 @@ async function startMixed() {
   let level = 9
   const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
   const built = await startClustered({ features })
+  built.answer('applied-revision', '1000')
   await built.member.naming.register(toWrite(WEB), BEATING)
   const lastSent = () => {
     built.clock.pass(100)
@@ -153,7 +154,7 @@ async function startMixed() {
   }
   const upgrade = async (): Promise<void> => {
     level = 10
-    await pass(built.clock, 1_000)
+    for (let tenth = 0; tenth < 30; tenth++) await pass(built.clock, 100)
   }
   return { ...built, lastSent, upgrade }
 }
@@ -205,5 +206,18 @@ test('a later registration on a member that has missed a drain does not end that
   deliver({ kind: 'records', records: [later] })
   expect(member.registry.find(WEB, BEATING.key)).toMatchObject({ weight: 5, enabled: false })
   expect(lastSent()?.at).toBe(later.at + 1)
+  member[Symbol.dispose]()
+})
+
+test('an old form is removed only once every peer that replies has its rule', async () => {
+  const { member, answer, upgrade } = await startMixed()
+  await drain(member, WEB, BEATING.key, { coversNacos: true })
+  answer('applied-revision', '0')
+  await upgrade()
+  expect(await listStored(member, 'decision/')).toHaveLength(1)
+  expect(member.registry.find(WEB, BEATING.key)?.former).toHaveLength(1)
+  answer('applied-revision', '1000')
+  await upgrade()
+  expect(member.registry.find(WEB, BEATING.key)).toMatchObject({ former: undefined, enabled: false })
   member[Symbol.dispose]()
 })

@@ -28,6 +28,7 @@ import {
   restoreHost,
   hostRowKey,
 } from './drain-host.ts'
+import { RulesPanel } from './rules-panel.tsx'
 import { hostTexts } from './texts.ts'
 import { isDisabled } from '../service-detail/instance-requests.ts'
 import { toastOnError } from '../../components/error-toast.ts'
@@ -90,14 +91,18 @@ export function HostPage({ host }: { host: string }) {
         {value && !refusal && <OutageNote {...value} />}
         {value && !refusal && <DrainStatus {...value} />}
       </div>
-      {rules.map(({ by, until, hasNoEnd }) => (
-        <p key={by} class="note above">
-          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}
+      {rules.map(({ by, owner, until, hasNoEnd }) => (
+        <p key={`${by} ${owner}`} class="note above">
+          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}{' '}
+          {owner !== undefined && <span class="tag long">{owner}</span>}
         </p>
       ))}
-      <section class="panel">
-        <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
-      </section>
+      <div class="stack">
+        <section class="panel">
+          <QueryResult query={query}>{(list) => <InstanceTable {...list} />}</QueryResult>
+        </section>
+        <RulesPanel ip={host} />
+      </div>
       {me.value?.maySeeCallers === true && isIpAddress(host) && <LookupsPanel ip={host} />}
       {targets && (
         <DrainDialog {...{ host, targets, refetch }} onClose={() => setTargets(undefined)} />

@@ -259,6 +259,11 @@ export const TRIALS: readonly Trial[] = [
     needs: ['micromamba'],
     command: ({ old }) => ['callers/upgrade.ts', old.installed],
   },
+  ...['upgrade', 'rollback'].map((name): Trial => ({
+    name: `rules-${name}`,
+    isOnHost: true,
+    command: ({ old }) => [`rules/${name}.ts`, old.installed],
+  })),
   {
     name: 'updates',
     isOnHost: true,

@@ -1,0 +1,101 @@
+// `rollback.ts OLD`, as root: stores a rule, and then starts the previous release, which is
+// installed below OLD, with that data. The server may refuse to start, if it says why. If it does
+// start, it must keep the drained instance out of traffic.
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { eventually } from '../../support/server.ts'
+import { Cluster } from '../../support/test-cluster.ts'
+import { enterNamespaces } from '../callers/namespaces.ts'
+import { Member } from './members.ts'
+import { ORDERS, Provider, STOCK } from './provider.ts'
+
+/** The number of times that a server that has started is asked, ten times a second. */
+const WATCH_COUNT = 150
+/** The time that a cluster gets to notice that all its members have the new release. */
+const CONVERSION_MS = 15_000
+const LINES = [
+  'instance drain INSTANCE',
+  'host drain HOST',
+  'instance set INSTANCE --enabled false',
+]
+
+enterNamespaces([])
+
+/** Starts two providers of each service, and returns the second ones. */
+async function startProviders(member: Member): Promise<readonly Provider[]> {
+  const providers = [ORDERS, STOCK, ORDERS, STOCK].map((it) => new Provider(it, [member.url]))
+  for (const provider of providers) await provider.start()
+  return providers.slice(2)
+}
+
+async function takeOut(member: Member, line: string, out: readonly Provider[]): Promise<void> {
+  for (const { words, ip } of out)
+    await member.operate(line.replace('INSTANCE', words).replace('HOST', ip))
+}
+
+/** A server that does not answer gives no traffic to anyone, so errors count as empty answers. */
+async function expectOut(member: Member, out: readonly Provider[]): Promise<void> {
+  for (const { service, ip, words } of out) {
+    const answers = [member.lookUp(service), member.list(service)]
+    const addresses = (await Promise.all(answers.map((it) => it.catch(() => [])))).flat()
+    assert.ok(!addresses.includes(ip), `${member.name} (${member.release}) returns ${words}`)
+  }
+}
+
+/** Starts the previous release on a stopped member's data, and returns what became of that. */
+async function goBack(member: Member, out: readonly Provider[]): Promise<string> {
+  const server = await member.launch('previous').catch((error: unknown) => String(error))
+  if (typeof server === 'string') {
+    assert.match(server, /did not start: \s*\S/, 'the server has exited without a message')
+    return server.trim()
+  }
+  for (let i = 0; i < WATCH_COUNT; i++) {
+    await expectOut(member, out)
+    await sleep(100)
+  }
+  await member.stop()
+  return 'the server has started, and returned no instance that was out'
+}
+
+async function tryStandalone(line: string): Promise<void> {
+  const server = await Member.create('standalone')
+  await server.start('previous')
+  const out = await startProviders(server)
+  await server.stop()
+  await server.start('next')
+  await takeOut(server, line, out)
+  await server.stop()
+  console.log(`standalone, after ${line}: ${await goBack(server, out)}`)
+}
+
+/** A member that was down when the rule was stored has it only in etcd, and not on its own disk. */
+async function tryMember(missesRule: boolean): Promise<void> {
+  const cluster = await Cluster.start([])
+  const a = await Member.create('a', cluster.flagsOf('a'))
+  const b = await Member.create('b', cluster.flagsOf('b'))
+  const c = await Member.create('c', cluster.flagsOf('c'))
+  await Promise.all([a, b, c].map((member) => member.start('next')))
+  const out = await startProviders(a)
+  await sleep(CONVERSION_MS)
+  if (missesRule) await c.stop()
+  await takeOut(a, 'instance drain INSTANCE', out)
+  for (const member of [b, c]) await eventually(() => expectOut(member, out))
+  await c.stop()
+  const outcome = await goBack(c, out)
+  console.log(`a member that has ${missesRule ? 'missed' : 'seen'} the rule: ${outcome}`)
+  for (const member of [a, b]) await expectOut(member, out)
+  await Promise.all([a.stop(), b.stop()])
+  await cluster[Symbol.asyncDispose]()
+}
+
+const trials = [
+  ...LINES.map((line) => () => tryStandalone(line)),
+  ...[false, true].map((missesRule) => () => tryMember(missesRule)),
+]
+for (const trial of trials) {
+  await trial().catch((error: unknown) => {
+    console.log(`FAILED: ${String(error)}`)
+    process.exitCode = 1
+  })
+}
+process.exit()

@@ -2,7 +2,7 @@ import { FILE_OPTIONS } from '../../src/app/cli/services/check-spec.ts'
 import {
   DEFINITION_CLUSTERS_MAX,
   DEFINITION_INSTANCES_MAX,
-} from '../../src/core/definitions/definition.ts'
+} from '../../src/core/releases/definition.ts'
 import { CHECK_OPTIONS, STATUSES_MAX } from '../../src/core/registry/checkers/check-options.ts'
 import {
   CHECK_TYPES,

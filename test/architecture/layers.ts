@@ -157,7 +157,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },
-  'src/core/definitions/': {
+  'src/core/releases/': {
     imports: [
       KERNEL,
       REGISTRY,
@@ -218,17 +218,14 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   },
   'src/engine/callers/': engine('auth', 'push', 'cluster', 'records'),
   'src/engine/risks/': engine('auth', 'namespaces', 'rules', 'records', 'callers'),
-  'src/engine/releases/': engine('auth', 'health', 'guard', 'risks'),
-  'src/engine/definitions/': engine('auth', 'naming', 'rules', 'releases'),
-  'src/engine/changes/': engine(
+  'src/engine/releases/': engine(
     'auth',
     'namespaces',
+    'health',
     'naming',
     'rules',
     'guard',
     'risks',
-    'releases',
-    'definitions',
   ),
   'src/engine/queries/': {
     ...engine(

@@ -54,6 +54,14 @@ export const BREAKS: readonly Break[] = [
     responseFields: ['POST /cairn/v1/definitions/impact preparable'],
     schemas: ['DefinitionsImpactResponse'],
   },
+  {
+    upgradeStep: '| The field `mayBeKept` of DELETE `/cairn/v1/hosts/drain`',
+    responseFields: [
+      'DELETE /cairn/v1/host/drain mayBeKept',
+      'DELETE /cairn/v1/hosts/drain mayBeKept',
+      'POST /cairn/v1/hosts/drain mayBeKept',
+    ],
+  },
 ]
 
 /** Lists the parts of one kind of fixture that the breaks name. */

@@ -3,7 +3,7 @@ import {
   extraNameRef,
   preferredCaseVariant,
 } from '../../core/dns/compile/name-claims.ts'
-import { metadataPolicyKey } from '../../core/definitions/policy.ts'
+import { metadataPolicyKey } from '../../core/releases/policy.ts'
 import { lowerAscii } from '../../core/dns/labels.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'

@@ -6,16 +6,16 @@
  *
  * 1. If the change has a risk that refuses it, and that no wait can end, it is refused at once.
  * 2. If it moves traffic or changes a check, instances are tried until
- *    `core/definitions/rollout.ts` is satisfied. Most changes need no trial, and skip this step.
+ *    `core/releases/rollout.ts` is satisfied. Most changes need no trial, and skip this step.
  * 3. The guard judges the change once more, and writes it in the same step.
  *
  * Nothing is stored before step 3, and the wait lasts only as long as its request. A release that
  * fails, is cancelled or loses its server therefore leaves nothing behind.
  */
 import { WaitingRoom } from './waiting-room.ts'
-import { judgeRollout, needsTrial, type RolloutCandidate } from '../../core/definitions/rollout.ts'
-import type { NameLabel } from '../../core/definitions/traffic-shift.ts'
-import type { TrialState } from '../../core/definitions/trial.ts'
+import { judgeRollout, needsTrial, type RolloutCandidate } from '../../core/releases/rollout.ts'
+import type { NameLabel } from '../../core/releases/traffic-shift.ts'
+import type { TrialState } from '../../core/releases/trial.ts'
 import { thresholdsOf } from '../../core/health/check.ts'
 import { splitInstanceKey, type InstanceKey } from '../../core/registry/ids.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
@@ -42,7 +42,7 @@ import {
 } from './service-plan.ts'
 import { Rounds } from './rounds.ts'
 import { Trials, type TrialDeps } from './trials.ts'
-import { NotReadyError, type ServiceTrials } from '../../core/definitions/release-errors.ts'
+import { NotReadyError, type ServiceTrials } from '../../core/releases/release-errors.ts'
 
 const ROUND_MS = 1_000
 /** The time for another member to hear of a passed trial, and to report the instance healthy. */

@@ -1,7 +1,7 @@
 /** What a release knows about one of its services at one moment. */
-import { changesChecks } from '../../core/definitions/policy-changes.ts'
-import { planRollout, type Rollout, type RolloutInput } from '../../core/definitions/rollout.ts'
-import { withHealthy, type NameLabel } from '../../core/definitions/traffic-shift.ts'
+import { changesChecks } from '../../core/releases/policy-changes.ts'
+import { planRollout, type Rollout, type RolloutInput } from '../../core/releases/rollout.ts'
+import { withHealthy, type NameLabel } from '../../core/releases/traffic-shift.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { emptyService, type RegistryService } from '../../core/registry/state.ts'
 import type { ServiceChange } from '../../core/risks/service-view.ts'

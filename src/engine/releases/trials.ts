@@ -1,11 +1,11 @@
 /** Runs the trials of one release, and remembers their results for as long as the release lasts. */
-import { hasToPass, type RolloutCandidate } from '../../core/definitions/rollout.ts'
+import { hasToPass, type RolloutCandidate } from '../../core/releases/rollout.ts'
 import {
   addTrialResult,
   uncheckedTrial,
   UNTRIED,
   type TrialState,
-} from '../../core/definitions/trial.ts'
+} from '../../core/releases/trial.ts'
 import {
   checkTimeoutMs,
   isSameCheck,

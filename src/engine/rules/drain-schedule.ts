@@ -5,7 +5,7 @@ import {
   PROXY_DELAY_MS,
   type AnswerPolicy,
 } from '../../core/routing/answer-policy.ts'
-import { findLostKeys } from '../../core/definitions/traffic-shift.ts'
+import { findLostKeys } from '../../core/releases/traffic-shift.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { withInstanceFields, type Drain } from '../../core/registry/instance.ts'

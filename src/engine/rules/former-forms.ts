@@ -86,7 +86,10 @@ const RECORDS_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
 
 interface Deps {
   readonly registry: Registry
-  readonly durable: Pick<StoreClient, 'addConsumer' | 'write' | 'afterSync' | 'has' | 'appliedRevision'>
+  readonly durable: Pick<
+    StoreClient,
+    'addConsumer' | 'write' | 'afterSync' | 'has' | 'appliedRevision'
+  >
   readonly book: RuleBook
   readonly clock: Pick<EngineClock, 'every' | 'after'>
   readonly expiryClock: ExpiryClock

@@ -66,7 +66,8 @@ function isConstant(route: string): boolean {
 }
 
 /** Routes whose response is filtered to the namespaces that the caller can read. */
-const ACROSS_NAMESPACES = /namespace|overview|busiest|targets|prometheus|\/host|\/rules|services\/search/
+const ACROSS_NAMESPACES =
+  /namespace|overview|busiest|targets|prometheus|\/host|\/rules|services\/search/
 
 /** Routes that parse the body before authorizing, and so return 400 without a valid one. */
 const WITH_BODY = new Set([

@@ -218,6 +218,9 @@ test('an old form is removed only once every peer that replies has its rule', as
   expect(member.registry.find(WEB, BEATING.key)?.former).toHaveLength(1)
   answer('applied-revision', '1000')
   await upgrade()
-  expect(member.registry.find(WEB, BEATING.key)).toMatchObject({ former: undefined, enabled: false })
+  expect(member.registry.find(WEB, BEATING.key)).toMatchObject({
+    former: undefined,
+    enabled: false,
+  })
   member[Symbol.dispose]()
 })

@@ -1,8 +1,8 @@
 /** Parses definitions. That takes milliseconds for a large one, so it follows the authorization. */
 import type { ReleasedServiceJson } from '../../../api/definitions.ts'
-import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
-import { parseDefinition } from '../../../core/definitions/parse-definition.ts'
-import type { DefinitionRequest } from '../../../core/definitions/plan.ts'
+import type { ServiceDefinition } from '../../../core/releases/definition.ts'
+import { parseDefinition } from '../../../core/releases/parse-definition.ts'
+import type { DefinitionRequest } from '../../../core/releases/plan.ts'
 import { countJsonValues } from '../../../core/nacos/json.ts'
 import {
   optionalParam,
@@ -15,7 +15,7 @@ import { parseOwner } from '../../../core/registry/owners.ts'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import type { Action } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-import type { DefinitionTarget } from '../../../engine/definitions/definition-change.ts'
+import type { DefinitionTarget } from '../../../engine/releases/definition-change.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
 import { asObject, asString, isObject, parseJson } from '../../../kernel/json.ts'

@@ -2,7 +2,7 @@ import type { DefinitionResponse } from '../../../api/definitions.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { estimateServiceMemory } from '../../../core/registry/state.ts'
 import type { DefinitionChangeJson } from '../../../api/risks.ts'
-import { exportDefinition } from '../../../core/definitions/export-definition.ts'
+import { exportDefinition } from '../../../core/releases/export-definition.ts'
 import {
   booleanParam,
   optionalParam,

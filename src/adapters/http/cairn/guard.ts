@@ -1,7 +1,7 @@
 /** What all routes share whose changes the guard judges: their parameters, and their refusals. */
 import type { ChangeErrorJson } from '../../../api/definitions.ts'
 import type { GuardJson } from '../../../api/risks.ts'
-import { NotReadyError } from '../../../core/definitions/release-errors.ts'
+import { NotReadyError } from '../../../core/releases/release-errors.ts'
 import { booleanParam, optionalParam, type RequestParams } from '../../../core/nacos/params.ts'
 import type { ChangeKind, GuardOptions } from '../../../core/risks/exceptions.ts'
 import { RefusalError } from '../../../core/risks/refusal.ts'

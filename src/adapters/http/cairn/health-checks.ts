@@ -42,7 +42,7 @@ import { guardedEndpoint, guardToJson, parseRelease } from './guard.ts'
 import { setCheck, type CheckChange } from '../../../core/registry/checkers/check-updates.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-import type { ServiceEdit } from '../../../engine/changes/service-edit.ts'
+import type { ServiceEdit } from '../../../engine/releases/service-edit.ts'
 
 /** The default and maximum number of instances in a response of GET /service/checks. */
 const INSTANCES_MAX = 1_000

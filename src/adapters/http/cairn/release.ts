@@ -7,14 +7,14 @@ import type {
   ReleaseResponse,
   ServicePlanJson,
 } from '../../../api/definitions.ts'
-import { DefinitionsError } from '../../../core/definitions/release-errors.ts'
+import { DefinitionsError } from '../../../core/releases/release-errors.ts'
 import { booleanParam } from '../../../core/nacos/params.ts'
 import { groupedName } from '../../../core/registry/state.ts'
 import { RefusalError } from '../../../core/risks/refusal.ts'
 import type { Action, ListNamespaces, WriteServices } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
-import type { DefinitionTarget } from '../../../engine/definitions/definition-change.ts'
-import type { DefinitionForecast } from '../../../engine/definitions/definitions.ts'
+import type { DefinitionTarget } from '../../../engine/releases/definition-change.ts'
+import type { DefinitionForecast } from '../../../engine/releases/definitions.ts'
 import type { ReleaseRequest } from '../../../engine/releases/releases.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError } from '../../../kernel/errors.ts'

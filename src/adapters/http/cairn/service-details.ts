@@ -1,6 +1,6 @@
 import type { ServiceResponse, InstanceJson } from '../../../api/services.ts'
 import { isStaged } from '../../../core/registry/owners.ts'
-import { policyName } from '../../../core/definitions/policy.ts'
+import { policyName } from '../../../core/releases/policy.ts'
 import { extraNameRef } from '../../../core/dns/compile/name-claims.ts'
 import { encodeLabel } from '../../../core/dns/labels.ts'
 import { resolveInstanceKey } from '../../../core/nacos/find-instance.ts'
@@ -33,7 +33,7 @@ import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import { isDisabledByDrain, isHostDrained } from '../../../core/registry/rules/apply-rules.ts'
 import { exactly } from './exact-fields.ts'
 import { guardedEndpoint, parseGuard } from './guard.ts'
-import type { MetadataChange } from '../../../engine/changes/metadata-edits.ts'
+import type { MetadataChange } from '../../../engine/releases/metadata-edits.ts'
 import type { WeightChange } from '../../../engine/rules/overrides.ts'
 
 /**

@@ -1,4 +1,4 @@
-import { exportDefinition } from '../../../core/definitions/export-definition.ts'
+import { exportDefinition } from '../../../core/releases/export-definition.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'

@@ -1,4 +1,4 @@
-import { isTable } from '../../../core/definitions/parse-definition.ts'
+import { isTable } from '../../../core/releases/parse-definition.ts'
 import type { JsonObject } from '../../../kernel/json.ts'
 
 const LINE_MAX = 100

@@ -1,11 +1,11 @@
 import { dirname, resolve } from 'node:path'
-import type { ServiceDefinition } from '../../../core/definitions/definition.ts'
+import type { ServiceDefinition } from '../../../core/releases/definition.ts'
 import {
   isTable,
   parseDefinition,
   unknownKeyMessage,
   type KeyPath,
-} from '../../../core/definitions/parse-definition.ts'
+} from '../../../core/releases/parse-definition.ts'
 import { serviceRefOf } from '../../../core/nacos/parse-service.ts'
 import { parseGroupName, parseNamespaceId } from '../../../core/registry/ids.ts'
 import { METADATA_BYTES_MAX, METADATA_KEYS_MAX } from '../../../core/registry/storage-format.ts'

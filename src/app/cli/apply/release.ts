@@ -1,6 +1,6 @@
 /** Sends the services of the files to the server, which plans, tries and switches them together. */
 import type { GuardJson } from '../../../api/risks.ts'
-import { setPolicy } from '../../../core/definitions/policy.ts'
+import { setPolicy } from '../../../core/releases/policy.ts'
 import { usesRoles } from '../../../core/registry/routing.ts'
 import type {
   ReleasedServiceJson,

@@ -1,5 +1,5 @@
 import type { ServicePlanJson, DifferenceJson } from '../../../api/definitions.ts'
-import { isTable } from '../../../core/definitions/parse-definition.ts'
+import { isTable } from '../../../core/releases/parse-definition.ts'
 import { type JsonObject } from '../../../kernel/json.ts'
 import { formatJson, sanitizeForTerminal } from '../format-output.ts'
 import { formatPair, formatValue } from './format-toml.ts'

@@ -1,4 +1,4 @@
-import { DNS_PREFIX } from '../../../core/definitions/kept-metadata.ts'
+import { DNS_PREFIX } from '../../../core/releases/kept-metadata.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { asObject, parseJson, type JsonObject } from '../../../kernel/json.ts'
 import type { Form } from '../../remote/api-client.ts'

@@ -122,15 +122,18 @@ test.for([
   ])
 })
 
-test.for(['keep', 'nacos', 'weigh'])('without a quorum, "%s" fails and does nothing', async (step) => {
-  const store = new MemoryStore()
-  await using fixture = new HttpFixture({}, store)
-  await play(fixture, 'start')
-  vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'the disk is full'))
-  expect(await fixture.text(STEPS[step] ?? '')).toMatch(/^503 .*the disk is full/)
-  expect(await play(fixture, 'start')).toMatchObject({ state: 'well', weight: 1 })
-  expect(await play(fixture, 'disable')).toMatchObject({ state: 'off' })
-})
+test.for(['keep', 'nacos', 'weigh'])(
+  'without a quorum, "%s" fails and does nothing',
+  async (step) => {
+    const store = new MemoryStore()
+    await using fixture = new HttpFixture({}, store)
+    await play(fixture, 'start')
+    vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'the disk is full'))
+    expect(await fixture.text(STEPS[step] ?? '')).toMatch(/^503 .*the disk is full/)
+    expect(await play(fixture, 'start')).toMatchObject({ state: 'well', weight: 1 })
+    expect(await play(fixture, 'disable')).toMatchObject({ state: 'off' })
+  },
+)
 
 test('without a quorum, a drain stays in effect, also after a restart of the application', async () => {
   const store = new MemoryStore()

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { parseDefinition } from '../../../src/core/definitions/parse-definition.ts'
+import { parseDefinition } from '../../../src/core/releases/parse-definition.ts'
 import {
   planDefinition,
   type DefinitionRequest,
   type Plan,
-} from '../../../src/core/definitions/plan.ts'
+} from '../../../src/core/releases/plan.ts'
 import type { RegistryChange } from '../../../src/core/registry/changes.ts'
 import { DRAIN_KEY, type Instance } from '../../../src/core/registry/instance.ts'
 import { OWNER_KEY } from '../../../src/core/registry/owners.ts'

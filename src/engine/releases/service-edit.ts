@@ -3,7 +3,7 @@ import { emptyService, type RegistryService, type ServiceRef } from '../../core/
 import { applyIntent, type IntendedChange } from '../../core/routing/impact.ts'
 import type { WriteService } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { Forecast } from '../releases/service-plan.ts'
+import type { Forecast } from './service-plan.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 
 /** A change of one service. */

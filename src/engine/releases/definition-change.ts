@@ -5,8 +5,8 @@
  * Only those that differ then are ever written. A service that somebody else changes during the
  * wait is therefore left alone, unless this change has its own plans for it.
  */
-import type { DefinitionRequest } from '../../core/definitions/plan.ts'
-import { isSuperseded } from '../../core/definitions/superseded.ts'
+import type { DefinitionRequest } from '../../core/releases/plan.ts'
+import { isSuperseded } from '../../core/releases/superseded.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import { CairnError, hasCode } from '../../kernel/errors.ts'
@@ -15,11 +15,11 @@ import type { Audit } from '../auth/audit.ts'
 import { verifiedGrant, type Grant } from '../auth/authorizer.ts'
 import type { EngineClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { Change } from '../releases/releases.ts'
+import type { Change } from './releases.ts'
 import type { StoreClient } from '../store/store-client.ts'
 import { OutdatedDecisionError } from '../store/write-condition.ts'
 import { createPacer } from '../time/time-slicer.ts'
-import { DefinitionsError, type ServiceError } from '../../core/definitions/release-errors.ts'
+import { DefinitionsError, type ServiceError } from '../../core/releases/release-errors.ts'
 import type { DefinitionForecast, Definitions } from './definitions.ts'
 import { findTakenNames, removesName } from './moved-names.ts'
 

@@ -5,9 +5,9 @@ import {
   type DefinitionRequest,
   type InstancePut,
   type Plan,
-} from '../../core/definitions/plan.ts'
-import { listEdits, orderSwitch, type SwitchEdit } from '../../core/definitions/switch-order.ts'
-import { withHealthy } from '../../core/definitions/traffic-shift.ts'
+} from '../../core/releases/plan.ts'
+import { listEdits, orderSwitch, type SwitchEdit } from '../../core/releases/switch-order.ts'
+import { withHealthy } from '../../core/releases/traffic-shift.ts'
 import { isLeftUnhealthy } from '../../core/health/check.ts'
 import { operatorHealth } from '../../core/health/health-precedence.ts'
 import { applyChanges } from '../../core/registry/apply-changes.ts'
@@ -43,7 +43,7 @@ import {
 import type { NamingDeps } from '../naming/naming.ts'
 import type { RuleBook } from '../rules/rule-book.ts'
 import type { RuleEnds } from '../rules/rule-ends.ts'
-import type { Forecast } from '../releases/service-plan.ts'
+import type { Forecast } from './service-plan.ts'
 
 /** How often a service is planned again because other clients keep changing it between writes. */
 const PLANS_MAX = 10

@@ -22,7 +22,7 @@ import {
   DefinitionChange,
   type DefinitionChangeDeps,
   type DefinitionTarget,
-} from '../definitions/definition-change.ts'
+} from './definition-change.ts'
 import type {
   HostDrainOutcome,
   HostDrainRequest,
@@ -33,8 +33,8 @@ import { tryAssessing, type Guard } from '../guard/guard.ts'
 import { throwIfRefused } from '../../core/risks/refusal.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { InstanceSpec } from '../naming/instance-builder.ts'
-import type { Change, Released, ReleaseRequest, Releases } from '../releases/releases.ts'
-import type { Forecast } from '../releases/service-plan.ts'
+import type { Change, Released, ReleaseRequest, Releases } from './releases.ts'
+import type { Forecast } from './service-plan.ts'
 import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
 import type { MaybePromise } from '../store/store-client.ts'
 import {

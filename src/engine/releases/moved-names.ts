@@ -1,10 +1,10 @@
 /** Tells a DNS name that moves between the services of one request from a name that two want. */
-import type { DefinitionRequest } from '../../core/definitions/plan.ts'
+import type { DefinitionRequest } from '../../core/releases/plan.ts'
 import { extraNameRef, preferredCaseVariant } from '../../core/dns/compile/name-claims.ts'
 import { NAME_PREFIX } from '../../core/registry/routing.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { ServiceError } from '../../core/definitions/release-errors.ts'
+import type { ServiceError } from '../../core/releases/release-errors.ts'
 import type { DefinitionForecast } from './definitions.ts'
 
 interface PlannedService {

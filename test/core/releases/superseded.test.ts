@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import type { Difference } from '../../../src/core/definitions/plan.ts'
-import { isSuperseded } from '../../../src/core/definitions/superseded.ts'
+import type { Difference } from '../../../src/core/releases/plan.ts'
+import { isSuperseded } from '../../../src/core/releases/superseded.ts'
 
 /** Reads a plan such as `+b -a`. */
 function planOf(text: string): readonly Difference[] {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { addTrialResult, UNTRIED } from '../../../src/core/definitions/trial.ts'
+import { addTrialResult, UNTRIED } from '../../../src/core/releases/trial.ts'
 
 test.each([
   ['+', 'passing'],

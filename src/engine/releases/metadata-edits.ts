@@ -1,4 +1,4 @@
-import { declaredSplitOf, overruleSplit } from '../../core/definitions/overruled-split.ts'
+import { declaredSplitOf, overruleSplit } from '../../core/releases/overruled-split.ts'
 import { SPLIT_KEY } from '../../core/registry/routing.ts'
 import { decideSplit, type CanaryDecision } from '../../core/routing/canary.ts'
 import { rejectInvalid } from '../../core/routing/metadata-errors.ts'

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { parseDefinition } from '../../../src/core/definitions/parse-definition.ts'
-import { setPolicy } from '../../../src/core/definitions/policy.ts'
+import { parseDefinition } from '../../../src/core/releases/parse-definition.ts'
+import { setPolicy } from '../../../src/core/releases/policy.ts'
 import {
   judgeRollout,
   needsTrial,
   planRollout,
   type RolloutCandidate,
-} from '../../../src/core/definitions/rollout.ts'
-import type { TrialOutcome } from '../../../src/core/definitions/trial.ts'
+} from '../../../src/core/releases/rollout.ts'
+import type { TrialOutcome } from '../../../src/core/releases/trial.ts'
 import { PENDING_HEALTH } from '../../../src/core/health/health-precedence.ts'
 import { parseClusterName, parseWeight } from '../../../src/core/registry/ids.ts'
 import { type Instance, STANDBY_KEY } from '../../../src/core/registry/instance.ts'

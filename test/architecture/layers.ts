@@ -200,9 +200,6 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/config/': engine('auth', 'namespaces'),
   'src/engine/push/': engine('auth', 'config'),
   'src/engine/health/': engine('auth'),
-  // Registrations consult these two files. The rest of their folder builds on registrations.
-  [DRAINS]: engine(),
-  [HOST_RULES]: engine('auth'),
   'src/engine/naming/': engine('auth', 'namespaces', 'push', 'health'),
   'src/engine/rules/': engine('auth', 'cluster', 'health', 'naming'),
   'src/engine/bridge/': engine('auth', 'namespaces', 'config', 'health', 'naming'),

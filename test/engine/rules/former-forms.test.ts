@@ -4,7 +4,7 @@ import { parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { describeDrains } from '../../../src/core/registry/rules/apply-rules.ts'
 import { instanceRecordKey, serviceRecordKey } from '../../../src/core/registry/storage-format.ts'
-import { keysUnder, type EntryChange } from '../../../src/core/store/write.ts'
+import type { EntryChange } from '../../../src/core/store/write.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import { INTERNAL_WRITE, type StoreClient } from '../../../src/engine/store/store-client.ts'
@@ -103,7 +103,7 @@ test('a host rule of 0.11.0 keeps its end', async () => {
 })
 
 test('an address that 0.6.0 has kept is drained until host undrain, and keeps no service', async () => {
-  const { member, clock, store: entries } = await build()
+  const { member, clock } = await build()
   const until = clock.wall() + WEEK_MS
   const ends = ['enabled', 'metadata.host-drain'].map((field) => [field, until])
   const set = { enabled: false, metadata: [['host-drain', 'true']] }
@@ -116,7 +116,7 @@ test('an address that 0.6.0 has kept is drained until host undrain, and keeps no
     expect(drainsAt(member, BEATING)).toBe('host')
     await pass(clock, 1_000)
   }
-  expect((await entries.read(keysUnder('service/'))).entries.join()).not.toContain('overrides')
+  expect((await listStored(member, 'service/')).join()).not.toContain('overrides')
   await member.hostDrains.end(ADMIN, HOST.host, OWN)
   await restart(member, clock, BEATING)
   expect(drainsAt(member, BEATING)).toBe('')

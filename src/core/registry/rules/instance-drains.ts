@@ -19,8 +19,11 @@ export function includes(outer: Selection, inner: Selection): boolean {
 }
 
 export function overlaps(a: Selection, b: Selection): boolean {
-  const agree = (one?: string, other?: string): boolean => (one ?? other) === (other ?? one)
   return agree(a.cluster, b.cluster) && agree(a.kind, b.kind)
+}
+
+function agree(one: string | undefined, other: string | undefined): boolean {
+  return one === undefined || other === undefined || one === other
 }
 
 /**
@@ -43,10 +46,13 @@ export function addDrain(rules: readonly Rule[], added: Rule): readonly Rule[] {
     isDrain(rule) &&
     rule.label === added.label &&
     (rule.label !== undefined || rule.user === added.user)
-  const doesAsMuch = (a: Rule, b: Rule): boolean =>
-    a.cluster === b.cluster && includes(a, b) && (a.effect === 'out' || b.effect === 'out_of_dns')
   if (rules.some((rule) => hasSameOwner(rule) && doesAsMuch(rule, added))) return rules
   return [...rules.filter((rule) => !(hasSameOwner(rule) && doesAsMuch(added, rule))), added]
+}
+
+function doesAsMuch(a: Rule, b: Rule): boolean {
+  const hasEffect = a.effect === 'out' || b.effect === 'out_of_dns'
+  return hasEffect && a.cluster === b.cluster && includes(a, b)
 }
 
 /**
@@ -69,8 +75,7 @@ export function removeDrains(
   const others = present.filter((one) => !includes(selection, one))
   return rules.flatMap((rule) => {
     if (!endsDrain(rule, selection, request)) return [rule]
-    return others
-      .filter((one) => includes(rule, one))
-      .map((one) => ({ ...rule, ...widen(one, present) }))
+    const kept = others.filter((one) => includes(rule, one))
+    return Array.from(kept, (one) => ({ ...rule, ...widen(one, present) }))
   })
 }

@@ -69,12 +69,11 @@ export function listInstancesOf(
 
 function listOnHosts({ namespaces }: Snapshot, hosts: ReadonlySet<string>): PlacedInstance[] {
   const found: PlacedInstance[] = []
-  for (const { groups } of namespaces.values()) {
-    for (const { services } of groups.values()) {
-      for (const { ref, instances } of services.values()) {
-        for (const instance of instances.list) {
-          if (hosts.has(canonicalHostOf(instance))) found.push({ ref, key: instance.key, instance })
-        }
+  const groups = [...namespaces.values()].flatMap((namespace) => [...namespace.groups.values()])
+  for (const { services } of groups) {
+    for (const { ref, instances } of services.values()) {
+      for (const instance of instances.list) {
+        if (hosts.has(canonicalHostOf(instance))) found.push({ ref, key: instance.key, instance })
       }
     }
   }

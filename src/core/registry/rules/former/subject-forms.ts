@@ -69,8 +69,6 @@ export function gatherHost(
   converted: readonly Rule[],
   present: readonly PlacedInstance[],
 ): readonly Rule[] {
-  const markOf = ({ instance }: PlacedInstance): Rule | undefined =>
-    instance.former?.find(isHostRule)
   const unmarked = present.filter((one) => markOf(one) === undefined)
   const presentKeys = new Set(present.map(({ ref, key }) => instanceRecordKey(ref, key)))
   // The old form did not forget a persistent instance that somebody had deleted.
@@ -97,14 +95,20 @@ export function gatherHost(
 
 /** Adds converted rules to `rules`. One that is there already, perhaps in a later form, stays. */
 export function mergeRules(rules: readonly Rule[], converted: readonly Rule[]): readonly Rule[] {
-  const idOf = (rule: Rule): string => {
-    const { effect, cluster, kind, label, user, by, at, host, upTo } = rule
-    const owner = isDrain(rule) && [label, user, host && [by, at, upTo, host.scopes[0]]]
-    return JSON.stringify([effect, cluster, kind, owner])
-  }
   const known = new Set(rules.map(idOf))
   const added = Map.groupBy(converted, idOf).entries()
   return [...rules, ...added.flatMap(([id, same]) => (known.has(id) ? [] : same.slice(0, 1)))]
+}
+
+/** Returns a text that is equal for a converted rule and for what has become of it. */
+function idOf(rule: Rule): string {
+  const { effect, cluster, kind, label, user, by, at, host, upTo } = rule
+  const owner = isDrain(rule) && [label, user, host && [by, at, upTo, host.scopes[0]]]
+  return JSON.stringify([effect, cluster, kind, owner])
+}
+
+function markOf({ instance }: PlacedInstance): Rule | undefined {
+  return instance.former?.find(isHostRule)
 }
 
 function scopeOf({ namespace, group, name }: ServiceRef): HostRule['host']['scopes'][number] {

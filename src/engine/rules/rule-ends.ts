@@ -91,11 +91,9 @@ export class RuleEnds implements Disposable {
       if (rules.get(subject).length === 0) continue
       await this.#tryEdit(subject, (all) => {
         const isVacant = listInstancesOf(registry.snapshot, [subject]).length === 0
-        return all.flatMap((rule) => {
-          if (!isHostRule(rule)) return isVacant && rule.isForAddress !== true ? [] : rule
-          const rest = withoutKnown(rule, deleted)
-          return isVacant && rememberedBy(rest).length === 0 ? [] : rest
-        })
+        const rest = all.map((rule) => (isHostRule(rule) ? withoutKnown(rule, deleted) : rule))
+        const isAwaited = rest.filter(isHostRule).some((rule) => rememberedBy(rule).length > 0)
+        return isVacant && !isAwaited ? rest.filter(({ isForAddress }) => isForAddress) : rest
       })
     }
   }

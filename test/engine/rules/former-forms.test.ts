@@ -10,6 +10,7 @@ import type { Engine } from '../../../src/engine/engine.ts'
 import { INTERNAL_WRITE, type StoreClient } from '../../../src/engine/store/store-client.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import type { SimClock } from '../../sim/clock.ts'
+import { clockDriver } from '../../contracts/clock-driver.ts'
 import { build } from '../build.ts'
 import { ofKind, OTHER, startClustered } from '../clustered.ts'
 import { toWrite } from '../grants.ts'
@@ -133,7 +134,7 @@ test('the records that 0.12.0 would read have a copy of each drain, which is no 
   member[Symbol.dispose]()
   const { member: restarted } = await build({ clock: built.clock }, undefined, built.store)
   expect(restarted.rules.list(ADMIN)).toHaveLength(1)
-  await restarted.hostDrains.end(ADMIN, HOST.host, OWN)
+  await clockDriver(built.clock)(restarted.hostDrains.end(ADMIN, HOST.host, OWN))
   expect(await listStored(restarted, 'instance/')).toEqual([
     expect.stringContaining('"enabled":true'),
   ])

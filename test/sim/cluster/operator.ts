@@ -28,7 +28,7 @@ interface Order {
   /** The registration that the request saw. An overridden weight ends with it. */
   readonly registeredAt: number | undefined
   readonly at: number
-  /** Absent if the request has failed or never ended, so that it may or may not have been stored. */
+  /** Absent if the request has failed or never ended. It may have been stored all the same. */
   acknowledgedAt?: number
 }
 

@@ -156,7 +156,7 @@ test.skipIf(!hasEtcd)(`without a quorum, no command changes a rule ${NO_ETCD}`, 
     `instance set ${instance} --weight 2`,
   ]
   const results = await Promise.all(lines.map((line) => cairn(a, line)))
-  const refusal = { code: 75, stdout: '', stderr: expect.stringContaining('quorum') }
+  const refusal = { code: 75, stdout: '', stderr: expect.stringContaining('cannot accept changes') }
   expect(results).toEqual(lines.map(() => refusal))
   expect(JSON.parse((await cairn(a, 'host rules -o json')).stdout)).toHaveLength(2)
 })

@@ -33,8 +33,8 @@ import { DenialAudit } from './auth/denial-audit.ts'
 import { Namespaces } from './namespaces/namespaces.ts'
 import { NamespaceAliases, type DnsAliases } from './namespaces/namespace-aliases.ts'
 import { NameCollisions } from './naming/name-collisions.ts'
-import { Definitions } from './definitions/definitions.ts'
-import { MetadataEdits } from './changes/metadata-edits.ts'
+import { Definitions } from './releases/definitions.ts'
+import { MetadataEdits } from './releases/metadata-edits.ts'
 import { Naming } from './naming/naming.ts'
 import { InstanceOverrides } from './rules/overrides.ts'
 import type { LoadMonitor } from './time/load-monitor.ts'
@@ -54,7 +54,7 @@ import { BridgeSubscribers } from './queries/bridge-subscribers.ts'
 import { CheckTrials } from './health/check-trials.ts'
 import { Guard } from './guard/guard.ts'
 import { Releases } from './releases/releases.ts'
-import { GuardedChanges } from './changes/guarded-changes.ts'
+import { GuardedChanges } from './releases/guarded-changes.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createQueries, type Queries, type QuerySettings } from './queries/queries.ts'
 import { BackgroundIterator } from './push/background-iterator.ts'
@@ -279,6 +279,7 @@ export function createEngine(
   )
   const distro = cluster?.distro
   if (cluster !== undefined) probes.joinCluster(cluster.queries, cluster.membership)
+  if (cluster !== undefined) former.joinCluster(cluster.queries)
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })

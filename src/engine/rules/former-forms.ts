@@ -69,6 +69,7 @@ import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.
 import { canonicalHost } from '../../kernel/address.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
@@ -78,13 +79,19 @@ import { reasonOfRules, type RuleBook } from './rule-book.ts'
 /** The feature level of the first release with rules. */
 const RULES_LEVEL = 10
 const CONVERT_MS = millis(1_000)
+const REVISION_TOPIC = 'applied-revision'
+const PEER_TRIES = 10
+const PEER_POLL_MS = millis(50)
 const RECORDS_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
 
 interface Deps {
   readonly registry: Registry
-  readonly durable: Pick<StoreClient, 'addConsumer' | 'write' | 'afterSync' | 'has'>
+  readonly durable: Pick<
+    StoreClient,
+    'addConsumer' | 'write' | 'afterSync' | 'has' | 'appliedRevision'
+  >
   readonly book: RuleBook
-  readonly clock: Pick<EngineClock, 'every'>
+  readonly clock: Pick<EngineClock, 'every' | 'after'>
   readonly expiryClock: ExpiryClock
   readonly featureGate: Pick<FeatureGate, 'checkOperation' | 'hasMemberBelow'> | undefined
   readonly isReady: () => boolean
@@ -104,7 +111,7 @@ export class FormerForms implements Disposable {
   readonly #services = new Map<string, ServiceRef>()
   /** The subjects that may have old forms, by the store key of their rules. */
   readonly #subjects = new Map<string, Subject>()
-  readonly #conversions = new Map<string, Promise<void>>()
+  #queries: Pick<ClusterQueries, 'query'> | undefined
   #timer: Disposable | undefined
   #isConverting = false
 
@@ -124,6 +131,11 @@ export class FormerForms implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timer?.[Symbol.dispose]()
+  }
+
+  joinCluster(queries: Pick<ClusterQueries, 'query' | 'handle'>): void {
+    this.#queries = queries
+    queries.handle(REVISION_TOPIC, () => `${this.#deps.durable.appliedRevision}`)
   }
 
   get hasOlderMember(): boolean {
@@ -199,14 +211,22 @@ export class FormerForms implements Disposable {
     }
   }
 
-  /** Stores the old forms of some subjects as rules, and then removes them. */
-  async convert(subjects: readonly Subject[]): Promise<void> {
-    for (const subject of subjects) {
-      const key = rulesKey(subject)
-      if (!this.#subjects.has(key)) continue
-      await this.#conversions.getOrInsertComputed(key, () =>
-        this.#convert(subject).finally(() => this.#conversions.delete(key)),
-      )
+  /**
+   * Stores the old forms of some subjects as rules, and then removes them. That removal reaches the
+   * peers through Distro, and must not overtake the rules. It therefore waits for a peer that lags
+   * behind the store, unless the forms are in the way of an edit.
+   */
+  async convert(subjects: readonly Subject[], cause: 'edit' | 'upgrade'): Promise<void> {
+    const open = subjects.filter((subject) => this.#subjects.has(rulesKey(subject)))
+    if (open.length === 0) return
+    for (const subject of open)
+      await this.#store(INTERNAL_WRITE, subject, () => this.#withConverted(subject))
+    if (!(await this.#waitForPeers()) && cause === 'upgrade') return
+    for (const subject of open) {
+      // A form that has arrived meanwhile is left for the next time.
+      if (this.#withConverted(subject).length > this.#deps.book.get(subject).length) continue
+      await this.#write(INTERNAL_WRITE, subject, [])
+      if (this.read(subject).length === 0) this.#subjects.delete(rulesKey(subject))
     }
   }
 
@@ -234,12 +254,22 @@ export class FormerForms implements Disposable {
     }
   }
 
-  async #convert(subject: Subject): Promise<void> {
+  #withConverted(subject: Subject): readonly Rule[] {
     const { book } = this.#deps
-    const listLive = (): readonly Rule[] => this.read(subject).filter((rule) => book.isLive(rule))
-    await this.#store(INTERNAL_WRITE, subject, () => mergeRules(book.get(subject), listLive()))
-    await this.#write(INTERNAL_WRITE, subject, [])
-    if (this.read(subject).length === 0) this.#subjects.delete(rulesKey(subject))
+    const live = this.read(subject).filter((rule) => book.isLive(rule))
+    return mergeRules(book.get(subject), live)
+  }
+
+  /** Returns false if a peer keeps replying that it lacks a write which this member has applied. */
+  async #waitForPeers(): Promise<boolean> {
+    const { durable, clock } = this.#deps
+    const revision = durable.appliedRevision
+    for (let tries = 0; tries < PEER_TRIES; tries++) {
+      const replies = await this.#queries?.query(REVISION_TOPIC, '')
+      if (replies?.answers.every((answer) => Number(answer) >= revision) !== false) return true
+      await new Promise<void>((resolve) => void clock.after(PEER_POLL_MS, resolve))
+    }
+    return false
   }
 
   async #convertAll(): Promise<void> {
@@ -247,7 +277,7 @@ export class FormerForms implements Disposable {
     if (this.#isConverting || registry.load.isLoading || !isReady() || this.hasOlderMember) return
     this.#isConverting = true
     try {
-      await this.convert(this.listSubjects())
+      await this.convert(this.listSubjects(), 'upgrade')
     } catch (error) {
       // Without a quorum, the next interval retries.
       if (!(error instanceof CairnError)) throw error

@@ -4,7 +4,7 @@ import { parseWeight } from '../../../src/core/registry/ids.ts'
 import type { Instance } from '../../../src/core/registry/instance.ts'
 import { describeDrains } from '../../../src/core/registry/rules/apply-rules.ts'
 import { instanceRecordKey, serviceRecordKey } from '../../../src/core/registry/storage-format.ts'
-import { keysUnder, type EntryChange } from '../../../src/core/store/write.ts'
+import type { EntryChange } from '../../../src/core/store/write.ts'
 import { internalGrant } from '../../../src/engine/auth/authorizer.ts'
 import type { Engine } from '../../../src/engine/engine.ts'
 import { INTERNAL_WRITE, type StoreClient } from '../../../src/engine/store/store-client.ts'
@@ -103,7 +103,7 @@ test('a host rule of 0.11.0 keeps its end', async () => {
 })
 
 test('an address that 0.6.0 has kept is drained until host undrain, and keeps no service', async () => {
-  const { member, clock, store: entries } = await build()
+  const { member, clock } = await build()
   const until = clock.wall() + WEEK_MS
   const ends = ['enabled', 'metadata.host-drain'].map((field) => [field, until])
   const set = { enabled: false, metadata: [['host-drain', 'true']] }
@@ -116,7 +116,7 @@ test('an address that 0.6.0 has kept is drained until host undrain, and keeps no
     expect(drainsAt(member, BEATING)).toBe('host')
     await pass(clock, 1_000)
   }
-  expect((await entries.read(keysUnder('service/'))).entries.join()).not.toContain('overrides')
+  expect((await listStored(member, 'service/')).join()).not.toContain('overrides')
   await member.hostDrains.end(ADMIN, HOST.host, OWN)
   await restart(member, clock, BEATING)
   expect(drainsAt(member, BEATING)).toBe('')
@@ -146,6 +146,7 @@ async function startMixed() {
   let level = 9
   const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
   const built = await startClustered({ features })
+  built.answer('applied-revision', '1000')
   await built.member.naming.register(toWrite(WEB), BEATING)
   const lastSent = () => {
     built.clock.pass(100)
@@ -153,7 +154,7 @@ async function startMixed() {
   }
   const upgrade = async (): Promise<void> => {
     level = 10
-    await pass(built.clock, 1_000)
+    for (let tenth = 0; tenth < 30; tenth++) await pass(built.clock, 100)
   }
   return { ...built, lastSent, upgrade }
 }
@@ -205,5 +206,21 @@ test('a later registration on a member that has missed a drain does not end that
   deliver({ kind: 'records', records: [later] })
   expect(member.registry.find(WEB, BEATING.key)).toMatchObject({ weight: 5, enabled: false })
   expect(lastSent()?.at).toBe(later.at + 1)
+  member[Symbol.dispose]()
+})
+
+test('an old form is removed only once every peer that replies has its rule', async () => {
+  const { member, answer, upgrade } = await startMixed()
+  await drain(member, WEB, BEATING.key, { coversNacos: true })
+  answer('applied-revision', '0')
+  await upgrade()
+  expect(await listStored(member, 'decision/')).toHaveLength(1)
+  expect(member.registry.find(WEB, BEATING.key)?.former).toHaveLength(1)
+  answer('applied-revision', '1000')
+  await upgrade()
+  expect(member.registry.find(WEB, BEATING.key)).toMatchObject({
+    former: undefined,
+    enabled: false,
+  })
   member[Symbol.dispose]()
 })

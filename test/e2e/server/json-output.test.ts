@@ -40,6 +40,7 @@ const EXAMPLES = [
   'canary promote web',
   'host drain 127.0.0.2',
   'host list',
+  'host rules',
   'host show 127.0.0.2',
   'host undrain 127.0.0.2',
   'why web',

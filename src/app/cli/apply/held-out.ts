@@ -14,7 +14,7 @@ import { countOf } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
-import { commandToEnd, describeOrigin } from '../host/rule-text.ts'
+import { commandToEnd, describeOrigin } from '../services/rule-text.ts'
 
 /** Names each rule that holds out an instance which the plans have added. Returns the exit code. */
 export async function reportHeldOut(

@@ -50,8 +50,9 @@ export function describeRestoredDrains(backup: Drained, replaced: Drained): read
     if (after.has(id) && before.has(id)) return []
     const { host, address } = subject
     const name = address ? `${address.ref.name} ${formatAddress(host, address.port)}` : host
+    const list = formatCommand('host rules', [host])
     const text = after.has(id)
-      ? `brought back the drain of ${name}. To see how to end it: ${formatCommand('host rules', [host])}`
+      ? `brought back the drain of ${name}. To see how to end it: ${list}`
       : `removed the stored drain of ${name}. See: ${formatCommand('host show', [host])}`
     return sanitizeForTerminal(`warning: the restore has ${text}`)
   })

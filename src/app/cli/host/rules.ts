@@ -5,7 +5,7 @@ import { countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows } from '../format-output.ts'
 import { LIMIT } from './host-state.ts'
-import { commandToEnd, describeEffect, listOwnEnds } from './rule-text.ts'
+import { commandToEnd, describeEffect, listOwnEnds } from '../services/rule-text.ts'
 import type { HostArgs } from './usage.ts'
 
 /** Runs `cairn host rules`, which lists the drains and overrides, the newest first. */

@@ -3,7 +3,7 @@ import type { OtherDrainJson } from '../../../api/rules.ts'
 import { isAgreed, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn, type FlagValues } from '../flags.ts'
-import { describeOrigin, flagsToEnd } from '../host/rule-text.ts'
+import { describeOrigin, flagsToEnd } from './rule-text.ts'
 
 type UndrainFlags = FlagValues<'owner' | 'force' | 'wait' | 'safe'>
 

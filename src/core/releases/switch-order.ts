@@ -120,12 +120,16 @@ function editsFor(settings: ServiceSettings | undefined): readonly SwitchEdit[] 
 function divide(edits: readonly SwitchEdit[]): readonly (readonly SwitchEdit[])[] {
   const writes: SwitchEdit[][] = []
   let length = 0
+  let count = 0
   for (const edit of edits) {
     const size = edit.kind === 'put' ? metadataCharCount(edit.put.to.metadata) : 0
+    // The write also ends the overrides of the instance, which are entries of their own.
+    const entries = edit.kind === 'put' && edit.put.before?.ruled !== undefined ? 2 : 1
     const write = writes.at(-1)
-    const fits = write && write.length < EDITS_PER_WRITE && length + size <= METADATA_PER_WRITE
+    const fits = write && count + entries <= EDITS_PER_WRITE && length + size <= METADATA_PER_WRITE
     if (fits) write.push(edit)
     else writes.push([edit])
+    count = fits ? count + entries : entries
     length = fits ? length + size : size
   }
   return writes

@@ -76,9 +76,10 @@ export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
     throw new CairnError('conflict', `cannot ${operation}: ${obstacles.join('; ')}`)
   }
 
-  /** Returns true if a member may be below the level. */
+  /** Returns true if a member is known to be below the level. One that never joined is not. */
   hasMemberBelow(level: FeatureLevel): boolean {
-    return this.#deps.features.others.some((name) => this.#obstacle(name, level) !== undefined)
+    const levels = this.#deps.features.others.flatMap((name) => this.#knownLevelsOf(name))
+    return levels.some((known) => known < level)
   }
 
   /** Returns the level that a member has announced, and its stored one if it is not connected. */

@@ -11,7 +11,7 @@
  *
  * - A request makes a new version, which is a tombstone if the instance is gone (`write`).
  * - The end of a connection advances the stage, and keeps the version (`close`).
- * - An expiry drops the record without a tombstone (`expire`).
+ * - An expiry drops the record without a tombstone (`evict`).
  *
  * A peer's record goes through these steps in `#merge`. The cases of `merge-record.ts` are only the
  * third, so they are not the whole rule.

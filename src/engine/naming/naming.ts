@@ -60,6 +60,9 @@ import { isOffline, type Rule } from '../../core/registry/rules/rule.ts'
 import type { NamingRules } from './rules-port.ts'
 import { writeAudited, type AuditedWriteDeps, type NamingDecision } from './audited-write.ts'
 
+/** The deletion of an entry also writes a marker. */
+const RULES_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
+
 /** The result of a heartbeat, as returned to the client. */
 type HeartbeatOutcome =
   | { readonly kind: 'unknown' }
@@ -391,11 +394,20 @@ export class Naming {
       return { changes, entries, outcome: toOutcome(existing) }
     }
     const kind = keys[0] === undefined ? 'ephemeral' : splitInstanceKey(keys[0]).kind
-    const hasRules = kind === 'ephemeral' && listExisting().some(({ ruled }) => ruled)
-    if (!hasRules || decide().entries?.length === 0) return this.#decide(grant, kind, decide)
+    const hasRules = listExisting().some(({ ruled }) => ruled)
+    const listEntries = (): readonly EntryChange[] => (hasRules ? (decide().entries ?? []) : [])
+    const count = listEntries().length
+    const fitsOneWrite = kind === 'persistent' && keys.length + 2 * count <= CHANGES_PER_WRITE_MAX
+    if (count === 0 || fitsOneWrite) return this.#decide(grant, kind, decide)
     // Only an update that ends a rule needs the store. That write can fail, so it goes first.
-    const ending = durable.write(grant, () => ({ changes: decide().entries ?? [], outcome: true }))
-    return Promise.resolve(ending).then(() => this.#decide(grant, kind, decide))
+    return (async () => {
+      for (let ended = 0; ended < count; ended += RULES_PER_WRITE) {
+        await durable.write(grant, () => {
+          return { changes: listEntries().slice(0, RULES_PER_WRITE), outcome: undefined }
+        })
+      }
+      return this.#decide(grant, kind, decide)
+    })()
   }
 
   /** Returns a persistent instance without what a new registration of it replaces. */

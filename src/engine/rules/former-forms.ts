@@ -11,6 +11,7 @@
 import type { AppliedChange, InstancePut } from '../../core/registry/changes.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, OwnInstance } from '../../core/registry/instance.ts'
+import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { withoutRules } from '../../core/registry/rules/apply-rules.ts'
 import {
   fromAddressOverride,
@@ -51,6 +52,7 @@ import {
   covers,
   listInstancesOf,
   type InstanceTarget,
+  type PlacedInstance,
   type Subject,
 } from '../../core/registry/rules/subject.ts'
 import {
@@ -58,6 +60,7 @@ import {
   findService,
   serviceId,
   type ServiceRef,
+  type Snapshot,
 } from '../../core/registry/state.ts'
 import {
   encodeInstanceRecord,
@@ -111,6 +114,7 @@ export class FormerForms implements Disposable {
   readonly #services = new Map<string, ServiceRef>()
   /** The subjects that may have old forms, by the store key of their rules. */
   readonly #subjects = new Map<string, Subject>()
+  #onHosts = new WeakMap<Snapshot, ReadonlyMap<string, readonly PlacedInstance[]>>()
   #queries: Pick<ClusterQueries, 'query'> | undefined
   #timer: Disposable | undefined
   #isConverting = false
@@ -154,8 +158,8 @@ export class FormerForms implements Disposable {
   read(subject: Subject): readonly Rule[] {
     if (!this.#subjects.has(rulesKey(subject))) return []
     const { registry, book } = this.#deps
-    const present = listInstancesOf(registry.snapshot, [subject])
     const { host, address } = subject
+    const present = address ? listInstancesOf(registry.snapshot, [subject]) : this.#listOn(host)
     if (address === undefined)
       return gatherHost(
         this.#listLasting(host, this.#services.values()),
@@ -193,20 +197,21 @@ export class FormerForms implements Disposable {
   ): Promise<void> {
     const { durable, book, featureGate } = this.#deps
     const changes = await durable.afterSync(context, () =>
-      subjects.map((subject): SubjectChange => {
-        const before = book.get(subject)
-        return { subject, before, after: edit([...this.read(subject), ...before], subject) }
+      subjects.map((subject) => {
+        const [old, stored] = [this.read(subject), book.get(subject)]
+        const after = edit([...old, ...stored], subject)
+        const isReal = (rule: Rule): boolean =>
+          !old.includes(rule) && stored.some((one) => isVersionOf(one, rule))
+        return { subject, real: after.filter(isReal), others: after.filter((it) => !isReal(it)) }
       }),
     )
-    for (const rule of changes.flatMap(({ after }) => after.filter(({ user }) => user))) {
-      if (changes.some(({ before }) => before.some(({ at }) => at === rule.at))) continue
+    // Only a rule that this edit has made has a user. The old forms cannot hold two kinds of those.
+    for (const rule of changes.flatMap(({ others }) => others.filter(({ user }) => user))) {
       if (rule.isForAddress) featureGate?.checkOperation('override an address', RULES_LEVEL)
       if (rule.host && rule.label) featureGate?.checkOperation("label a host's drain", RULES_LEVEL)
     }
-    for (const { subject, before, after } of changes) {
-      const kept = after.filter((rule) => before.includes(rule))
-      if (kept.length < before.length) await this.#store(context, subject, () => kept)
-      const others = after.filter((rule) => !before.includes(rule))
+    for (const { subject, real, others } of changes) {
+      await this.#store(context, subject, () => real)
       await this.#write(context, subject, others)
     }
   }
@@ -382,6 +387,17 @@ export class FormerForms implements Disposable {
     })
   }
 
+  /** A list of rules reads many hosts from one snapshot, so they share one pass over it. */
+  #listOn(host: string): readonly PlacedInstance[] {
+    const { snapshot } = this.#deps.registry
+    const byHost = this.#onHosts.getOrInsertComputed(snapshot, () => {
+      const hosts = this.listSubjects().filter(({ address }) => address === undefined)
+      const all = listInstancesOf(snapshot, hosts)
+      return Map.groupBy(all, ({ instance }) => canonicalHostOf(instance))
+    })
+    return byHost.get(host) ?? []
+  }
+
   #listLasting(host: string, services: Iterable<ServiceRef>): readonly HostRule[] {
     const { registry, expiryClock, book } = this.#deps
     const stored = this.#hostRules
@@ -416,6 +432,7 @@ export class FormerForms implements Disposable {
   }
 
   #add(subject: Subject): void {
+    this.#onHosts = new WeakMap()
     this.#subjects.set(rulesKey(subject), subject)
     this.#timer ??= this.#deps.clock.every(CONVERT_MS, () => void this.#convertAll())
   }
@@ -441,6 +458,12 @@ function withForms(
 /** Returns the mark that a host's drain leaves on an instance. */
 function markOf({ by, at }: Rule): Rule {
   return { effect: 'out', by, at, host: ANY_SERVICE }
+}
+
+/** Returns true if two rules are the same decision, although an edit may have changed one. */
+function isVersionOf(a: Rule, b: Rule): boolean {
+  const hasSameOwner = a.user === b.user && a.label === b.label
+  return hasSameOwner && a.at === b.at && a.effect === b.effect && a.value === b.value
 }
 
 function isPersistent({ key }: InstanceTarget): boolean {

@@ -213,8 +213,8 @@ export class HostDrains {
 
   #isUnused(rule: HostRule, subject: Subject): boolean {
     const present = listInstancesOf(this.#deps.registry.snapshot, [subject])
-    const isAbsent = (key: string): boolean => isEphemeral(readInstanceKey(key))
-    return !rememberedBy(rule).some(isAbsent) && !present.some((one) => isCovered([rule], one))
+    const mayReturn = rememberedBy(rule).some((key) => isEphemeral(readInstanceKey(key)))
+    return !mayReturn && !present.some((one) => isCovered([rule], one))
   }
 
   #listRules(grant: Grant<Action>, { host }: Subject): readonly HostRule[] {
@@ -276,7 +276,8 @@ function toOutcome(
 
 /** Returns a text that changes if a rule begins to cover later instances, or more services. */
 function describeCoverage(rule: HostRule | undefined): string {
-  return JSON.stringify(rule?.upTo === undefined && [rule?.host.scopes, rule?.until])
+  const isLasting = rule !== undefined && rule.upTo === undefined
+  return isLasting ? JSON.stringify([rule.host.scopes, rule.until]) : ''
 }
 
 function isCovered(rules: readonly Rule[], { ref, instance }: PlacedInstance): boolean {

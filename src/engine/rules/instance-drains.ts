@@ -54,9 +54,12 @@ export class InstanceDrains {
   ): Promise<boolean> {
     const owner = { by: authorOf(grant) ?? '', user: grant.account, label }
     const effect = coversNacos ? 'out' : 'out_of_dns'
-    return this.#edit(grant, target, (rules, present) =>
-      addDrain(rules, { effect, ...owner, at: this.#deps.clock.wall(), ...widen(target, present) }),
-    )
+    return this.#edit(grant, target, (rules, present) => {
+      const scope = widen(target, present)
+      const isClusterOnly = scope.cluster !== undefined || undefined
+      const at = this.#deps.clock.wall()
+      return addDrain(rules, { effect, ...owner, at, ...scope, isClusterOnly })
+    })
   }
 
   /**

@@ -6,7 +6,7 @@ import { NO_METADATA, type Instance, type InstancePatch } from '../../core/regis
 import { canonicalHostOf } from '../../core/registry/instances.ts'
 import { changedFields, overrideEntries, withoutOverride } from '../../core/registry/override.ts'
 import { withoutDrains } from '../../core/registry/rules/apply-rules.ts'
-import { includes } from '../../core/registry/rules/instance-drains.ts'
+import { includes, widen } from '../../core/registry/rules/instance-drains.ts'
 import { setOverrides } from '../../core/registry/rules/overrides.ts'
 import { isOverride, type Rule } from '../../core/registry/rules/rule.ts'
 import { addressSubject, type Subject } from '../../core/registry/rules/subject.ts'
@@ -28,7 +28,9 @@ export interface InstanceOverrideRequest extends Pick<Rule, 'isForAddress' | 'is
   readonly makePatch: (before: Instance) => InstancePatch
   /** The override's duration. By default it has none, or 7 days if it `isForAddress`. */
   readonly forMs?: number | undefined
-  /** Refuses the request by throwing. It runs in the step that decides on the write. */
+  /** True if the request means only the ephemeral, or only the persistent entry of an address. */
+  readonly isKindNamed?: boolean | undefined
+  /** Refuses the request by throwing. It runs in the step that decides on the first write. */
   readonly check?: (() => void) | undefined
 }
 
@@ -39,6 +41,8 @@ export interface WeightChange {
   readonly to: Instance['weight']
 }
 
+/** A new entry also needs a precondition on its deletion marker. */
+const ADDRESSES_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
 const DAY_MS = 86_400_000
 const DURATION_MAX_MS = 365 * DAY_MS
 /** The default duration of `--address`. It is finite because addresses are reused. */
@@ -60,11 +64,11 @@ export class InstanceOverrides {
     this.#deps = deps
   }
 
-  /** Overrides the existing instances among `keys` in one write, and returns them. */
+  /** Overrides the existing instances among `keys`, up to 50 in one write, and returns them. */
   async set(
     grant: Grant<WriteService>,
     keys: readonly InstanceKey[],
-    { makePatch, forMs, check, ...ends }: InstanceOverrideRequest,
+    { makePatch, forMs, check, isKindNamed, ...ends }: InstanceOverrideRequest,
   ): Promise<readonly Instance[]> {
     if (keys.length > CHANGES_PER_WRITE_MAX) throw tooManyChangesError(keys.length)
     if (forMs !== undefined && forMs > DURATION_MAX_MS)
@@ -75,17 +79,25 @@ export class InstanceOverrides {
     const at = clock.wall()
     const until = durationMs === undefined ? undefined : millis(at + durationMs)
     const terms = { by: authorOf(grant) ?? '', at, user: grant.account, until, ...ends }
-    const subjects = keys.map((key) => addressSubject(ref, splitInstanceKey(key)))
-    await rules.edit(grant, subjects, (before, subject) => {
-      check?.()
-      return this.#find(ref, keys)
-        .filter((instance) => isAt(instance, subject))
-        .reduce((all, instance) => {
-          const values = this.#valuesAfter(ref, instance, makePatch)
-          const named = listNamedFields(instance, makePatch)
-          return setOverrides(all, instance, { ...terms, values, named })
-        }, before)
-    })
+    for (let from = 0; from < keys.length; from += ADDRESSES_PER_WRITE) {
+      const batch = keys.slice(from, from + ADDRESSES_PER_WRITE)
+      const subjects = batch.map((key) => addressSubject(ref, splitInstanceKey(key)))
+      await rules.edit(grant, subjects, (before, subject) => {
+        if (from === 0) check?.()
+        return this.#find(ref, batch)
+          .filter((instance) => isAt(instance, subject))
+          .reduce((all, instance) => {
+            const values = this.#valuesAfter(ref, instance, makePatch)
+            const named = listNamedFields(instance, makePatch)
+            const scope = widen(instance, naming.find(grant)?.instances.atAddress(instance) ?? [])
+            const offlineScope = {
+              cluster: ends.isForAddress ? instance.cluster : scope.cluster,
+              kind: isKindNamed === true ? scope.kind : undefined,
+            }
+            return setOverrides(all, instance, { ...terms, values, named, offlineScope })
+          }, before)
+      })
+    }
     // What is left belongs to the registration: a heartbeat's timeouts, and a value that an update
     // through Nacos' API has changed and that now returns to the client's.
     for (const instance of this.#find(ref, keys).map(withoutDrains)) {

@@ -1,7 +1,7 @@
 import { healthCheckOf, type HealthCheck } from '../../core/health/check.ts'
 import { isNotAllowed, type Finding } from '../../core/health/opinions.ts'
 import { describeFailure } from '../../core/registry/check-failures.ts'
-import { overridesOf, withoutDrains } from '../../core/registry/rules/apply-rules.ts'
+import { isOut, overridesOf, withoutDrains } from '../../core/registry/rules/apply-rules.ts'
 import type { InstanceTarget } from '../../core/registry/rules/subject.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { findService } from '../../core/registry/state.ts'
@@ -125,7 +125,7 @@ export const NOT_REGISTERED = 'it is not registered'
 function isStopping(instance: Instance): boolean {
   const { enabled, weight, kind } = withoutDrains(instance)
   if (enabled && weight > 0) return false
-  const causes = overridesOf(instance).filter(({ value }) => value === false || value === 0)
+  const causes = overridesOf(instance).filter(({ value }) => isOut(value))
   if (kind === 'persistent') return causes.some(({ isStopHook }) => isStopHook)
   return causes.every(({ upTo }) => upTo !== undefined)
 }

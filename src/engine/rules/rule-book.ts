@@ -29,7 +29,7 @@ import {
   type PlacedInstance,
   type Subject,
 } from '../../core/registry/rules/subject.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { millis } from '../../kernel/brand.ts'
@@ -66,6 +66,8 @@ export class RuleBook implements Disposable {
   readonly #deps: Deps
   /** By host, and then by store key. Most hosts have no rule, which one lookup shows. */
   readonly #byHost = new Map<string, Map<string, RuleEntry>>()
+  /** The entries of addresses, by service ID and then by store key. */
+  readonly #byService = new Map<string, Map<string, RuleEntry>>()
   readonly #entryOf = new WeakMap<Rule, RuleEntry>()
   /** The characters that each account's rules take. */
   readonly #lengths = new Map<string | undefined, number>()
@@ -98,6 +100,11 @@ export class RuleBook implements Disposable {
   *entries(host?: string): Generator<RuleEntry> {
     const hosts = host === undefined ? this.#byHost.values() : [this.#byHost.get(host) ?? []]
     for (const entries of hosts) yield* entries.values()
+  }
+
+  listSubjectsOf(ref: ServiceRef): readonly Subject[] {
+    const entries = this.#byService.get(serviceId(ref))?.values() ?? []
+    return Array.from(entries, ({ subject }) => subject)
   }
 
   /** Returns the stored rules of a subject, including those that have expired. */
@@ -165,16 +172,14 @@ export class RuleBook implements Disposable {
   }
 
   #put(entry: RuleEntry): void {
-    const { key, subject, rules } = entry
+    const { subject, rules } = entry
     for (const rule of this.get(subject)) this.#count(rule, -1)
     for (const rule of rules) {
       this.#count(rule, 1)
       this.#entryOf.set(rule, entry)
     }
-    const ofHost = this.#byHost.getOrInsertComputed(subject.host, () => new Map())
-    if (rules.length > 0) ofHost.set(key, entry)
-    else ofHost.delete(key)
-    if (ofHost.size === 0) this.#byHost.delete(subject.host)
+    index(this.#byHost, subject.host, entry)
+    if (subject.address !== undefined) index(this.#byService, serviceId(subject.address.ref), entry)
   }
 
   #count(rule: Rule, sign: 1 | -1): void {
@@ -223,6 +228,14 @@ export class RuleBook implements Disposable {
     if (rulesOf(instance).every((rule) => this.isLive(rule))) this.#scheduleEnd(ref, instance)
     else this.#refresh([{ ref, key, instance }])
   }
+}
+
+/** Adds an entry to a group, or removes it if it has no rules. */
+function index(groups: Map<string, Map<string, RuleEntry>>, id: string, entry: RuleEntry): void {
+  const group = groups.getOrInsertComputed(id, () => new Map())
+  if (entry.rules.length > 0) group.set(entry.key, entry)
+  else group.delete(entry.key)
+  if (group.size === 0) groups.delete(id)
 }
 
 /** Names what a change of its rules means for an instance. */

@@ -90,6 +90,10 @@ export class RuleEnds implements Disposable {
     for (const subject of subjects) {
       if (rules.get(subject).length === 0) continue
       await this.#tryEdit(subject, (all) => {
+        // A host can be drained for applications that are yet to come. Only the deletion of an
+        // instance that it had when it was drained shows that the host is retired.
+        const known = all.flatMap(({ host }) => host?.known ?? [])
+        if (subject.address === undefined && !known.some((key) => deleted.has(key))) return all
         const isVacant = listInstancesOf(registry.snapshot, [subject]).length === 0
         const rest = all.map((rule) => (isHostRule(rule) ? withoutKnown(rule, deleted) : rule))
         const isAwaited = rest.filter(isHostRule).some((rule) => rememberedBy(rule).length > 0)

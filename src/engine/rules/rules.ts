@@ -95,10 +95,14 @@ export class Rules {
 
   /** Lists the rules of a service's addresses. */
   listOfService(ref: ServiceRef): readonly ListedRule[] {
-    const id = serviceId(ref)
-    return this.#listSubjects()
-      .filter(({ address }) => address?.ref.name === ref.name && serviceId(address.ref) === id)
-      .flatMap((subject) => this.get(subject).map((rule) => ({ subject, rule })))
+    const { book, former } = this.#deps
+    const unconverted = former
+      .listSubjects()
+      .filter(({ address }) => address && serviceId(address.ref) === serviceId(ref))
+      .filter((subject) => book.get(subject).length === 0)
+    return [...book.listSubjectsOf(ref), ...unconverted].flatMap((subject) =>
+      this.get(subject).map((rule) => ({ subject, rule })),
+    )
   }
 
   /**

@@ -196,7 +196,7 @@ async function endDrain(
   const owner = { user: grant.account, label }
   const others = remaining.filter((rule) => !isForced && !isOwnedBy(rule, owner))
   const keptClusters = remaining.flatMap((rule) =>
-    others.includes(rule) ? [] : (rule.cluster ?? []),
+    others.includes(rule) || !rule.isClusterOnly ? [] : (rule.cluster ?? []),
   )
   const isKept =
     others.length > 0 ||

@@ -33,7 +33,7 @@ import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
 import { rejectInvalid } from '../../../core/routing/metadata-errors.ts'
 import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import { fieldsSetBy, withoutDrains } from '../../../core/registry/rules/apply-rules.ts'
+import { fieldsSetBy, overridesOf, withoutDrains } from '../../../core/registry/rules/apply-rules.ts'
 import type { ListedRule } from '../../../engine/rules/rules.ts'
 import { reset, withValues } from '../../../core/routing/impact.ts'
 
@@ -59,7 +59,7 @@ function setEndpoint(deps: HttpDeps): AnyEndpoint {
     }),
     access: writesService,
     async handle({ begin, removeKeys, ...input }, grant) {
-      const { ref, isForAddress, forMs } = input
+      const { ref, isForAddress, forMs, isKindNamed } = input
       const makePatch: InstanceUpdater = (before) => {
         const patch = input.makePatch(before)
         return { ...patch, ...removeKeys?.({ ...before, ...patch }) }
@@ -87,6 +87,7 @@ function setEndpoint(deps: HttpDeps): AnyEndpoint {
             makePatch: (one) => (one.key === instance.key ? makePatch(one) : (twinPatch ?? {})),
             isForAddress,
             forMs,
+            isKindNamed,
           })
           const subject = instanceAuditName(ref, instance)
           const changed = await audit.log(own, 'override_set', subject, pending)
@@ -156,7 +157,8 @@ function parseRemovedKeys(text: string, limits: MetadataLimits): InstanceUpdater
 /** Serializes an instance's override without its author and time, for comparison. */
 function effectOf(instance: Instance): string {
   const { scope, ends, set } = overrideToJson(instance) ?? {}
-  return JSON.stringify([scope, ends, set])
+  const outlastsRestart = overridesOf(instance).some(({ upTo }) => upTo === undefined)
+  return JSON.stringify([scope, ends, set, outlastsRestart])
 }
 
 /** Returns true for the scope `address`. */

@@ -135,11 +135,15 @@ function patchAddress(
   if (twin === undefined || twinPatch === undefined) return patchOwn()
   // A declared entry outlives the application's process, so only a rule can return it afterwards.
   const isStopHook = twinPatch.enabled === false || twinPatch.weight === 0
-  const pending =
+  const patchTwin = async (): Promise<unknown> =>
     isStopHook && twin.kind === 'persistent'
       ? overrides.set(grant, [twin.key], { makePatch: () => twinPatch, isStopHook })
       : naming.patchMany(grant, [twin.key], () => twinPatch)
-  return Promise.resolve(pending).then(patchOwn)
+  // The application's own entry goes first, because it needs no quorum.
+  return Promise.resolve(patchOwn()).then(async (changed) => {
+    await patchTwin()
+    return changed
+  })
 }
 
 function missingForUpdate(ref: ServiceRef): string {

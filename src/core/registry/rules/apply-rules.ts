@@ -5,6 +5,7 @@
  */
 import {
   DRAIN_KEY,
+  type AppliedRules,
   type Drain,
   type Instance,
   type Metadata,
@@ -37,7 +38,7 @@ export function applyRules(
   rules: readonly Rule[],
   plan: () => DrainTimes,
 ): Instance {
-  const overridden = withOverrides(own, overridesAmong(rules, own))
+  const overridden = withOverrides(own, overridesAmong(rules, own, own))
   const drains = drainsAmong(rules, own)
   const cause = causeOfDrain(drains, overridden.metadata)
   const isSame = own.drain?.by === cause?.by && own.drain?.owner === cause?.owner
@@ -83,7 +84,8 @@ export function drainsOf(instance: Instance): readonly Rule[] {
 }
 
 export function overridesOf(instance: Instance): readonly Rule[] {
-  return instance.ruled === undefined ? NO_RULES : overridesAmong(instance.ruled.rules, instance)
+  const { ruled } = instance
+  return ruled === undefined ? NO_RULES : overridesAmong(ruled.rules, instance, ruled.own)
 }
 
 /**
@@ -97,11 +99,27 @@ function drainsAmong(
   return rules.filter((rule) => isDrain(rule) || (copiedFrom !== undefined && isOffline(rule)))
 }
 
+/** An application's stop hook outweighs the overrides that would keep its instance in traffic. */
 function overridesAmong(
   rules: readonly Rule[],
-  { copiedFrom }: Pick<Instance, 'copiedFrom'>,
+  { copiedFrom, kind }: Pick<Instance, 'copiedFrom' | 'kind'>,
+  own: AppliedRules['own'],
 ): readonly Rule[] {
-  return copiedFrom === undefined ? rules.filter(isOverride) : NO_RULES
+  if (copiedFrom !== undefined) return NO_RULES
+  const client = withFields(own, own.override?.said ?? {})
+  return rules.filter(
+    (rule) => isOverride(rule) && !(kind === 'ephemeral' && isStoppedBy(rule, own, client)),
+  )
+}
+
+/** Returns true if an update to `values` takes out of traffic what a rule and the client keep in. */
+function isStoppedBy({ effect, value }: Rule, values: ClientFields, client: ClientFields): boolean {
+  if (effect !== 'weight' && effect !== 'enabled') return false
+  return isOut(valueOf(values, effect)) && !isOut(value) && !isOut(valueOf(client, effect))
+}
+
+export function isOut(value: Rule['value']): boolean {
+  return value === false || value === 0
 }
 
 export function coversNacos({ effect }: Rule): boolean {
@@ -137,14 +155,18 @@ export function describeDrains(instance: Instance): string {
 /**
  * Splits a write of an instance's values, such as a PUT of Nacos' API or a service file. A value
  * that an override already sets was only read and sent back, so the instance keeps its own. Any
- * other value is newer than the override, and replaces it.
+ * other value is newer than the override, and replaces it. A stop hook need not, and so works
+ * without a quorum.
  */
 export function splitWrite(
   before: Instance,
   written: ClientFields,
 ): { readonly values: ClientFields; readonly replaced: readonly Rule[] } {
   const { weight, enabled, metadata } = written
-  const overrides = overridesOf(before)
+  const client = withoutOverride(withoutRules(before))
+  const overrides = overridesOf(before).filter(
+    (rule) => !(before.kind === 'ephemeral' && isStoppedBy(rule, written, client)),
+  )
   const kept = overrides.filter(({ effect, value }) => valueOf(written, effect) === value)
   const own = projectFields(before.ruled?.own ?? before, fieldsSetBy(kept))
   return {

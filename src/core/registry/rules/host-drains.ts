@@ -1,5 +1,5 @@
 /** Decides how a drain or an undrain changes the rules of a host. */
-import { instanceRecordKey } from '../storage-format.ts'
+import { instanceRecordKey, readInstanceKey } from '../storage-format.ts'
 import type { UndrainRequest } from './instance-drains.ts'
 import { isHostRule, isOwnedBy, type HostCoverage, type HostRule, type Rule } from './rule.ts'
 import { containsScope, type ServiceScope } from './scopes.ts'
@@ -35,7 +35,6 @@ export function addHostDrain(rules: readonly Rule[], drain: HostDrain): readonly
   const { scopes, present, keeps, ...owner } = drain
   const own = findOwnRule(rules, owner)
   const { known = [], dead = [], exempt = [], scopes: ownScopes = [] } = own?.host ?? {}
-  const keys = new Set(present.map(storeKeyOf))
   // A repeated drain must not excuse an instance that has died since the first.
   const added = present.filter((one) => !known.includes(storeKeyOf(one)))
   const allKnown = [...known, ...added.map(storeKeyOf)]
@@ -45,7 +44,7 @@ export function addHostDrain(rules: readonly Rule[], drain: HostDrain): readonly
     ...(allKnown.join().length > KNOWN_LENGTH_MAX
       ? { known: [], dead: [] }
       : { known: allKnown, dead: allDead }),
-    exempt: exempt.filter((key) => !keys.has(key)),
+    exempt: exempt.filter((key) => !containsScope(scopes, readInstanceKey(key).ref)),
   }
   const isLasting = keeps || (own !== undefined && own.upTo === undefined)
   const upTo = isLasting ? undefined : latestRegistration(present)

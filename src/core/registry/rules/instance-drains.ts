@@ -52,7 +52,7 @@ export function addDrain(rules: readonly Rule[], added: Rule): readonly Rule[] {
 
 function doesAsMuch(a: Rule, b: Rule): boolean {
   const hasEffect = a.effect === 'out' || b.effect === 'out_of_dns'
-  return hasEffect && a.cluster === b.cluster && includes(a, b)
+  return hasEffect && a.isClusterOnly === b.isClusterOnly && includes(a, b)
 }
 
 /**
@@ -61,7 +61,7 @@ function doesAsMuch(a: Rule, b: Rule): boolean {
  */
 export function endsDrain(rule: Rule, selection: Selection, request: UndrainRequest): boolean {
   if (!isDrain(rule) || rule.host !== undefined || !overlaps(rule, selection)) return false
-  if (rule.cluster !== undefined && (selection.cluster ?? request.label) === undefined) return false
+  if (rule.isClusterOnly && (selection.cluster ?? request.label) === undefined) return false
   return request.isForced || isOwnedBy(rule, request)
 }
 

@@ -25,6 +25,8 @@ export interface Rule {
 
   /** Limits the rule of an address to one cluster. */
   readonly cluster?: ClusterName | undefined
+  /** Set if a drain was begun in only that cluster. Its undrain must then name the cluster. */
+  readonly isClusterOnly?: true | undefined
   /** Limits the rule of an address to its ephemeral or its persistent instance. */
   readonly kind?: InstanceKind | undefined
   /** Present on every rule of a host, and on no other. */

@@ -16,6 +16,13 @@ const STEPS: Readonly<Record<string, string>> = {
   enable: `PUT ${API}/partial?${ID}&enabled=true`,
   weigh: `POST /cairn/v1/instance/override?${ID}&weight=2&scope=address`,
   offline: `POST /cairn/v1/instance/override?${ID}&enabled=false`,
+  timed: `POST /cairn/v1/instance/override?${ID}&enabled=false&for=1s`,
+  zero: `PUT ${API}/partial?${ID}&weight=0`,
+  declare: `POST ${API}?${ID}&ephemeral=false`,
+  other: `POST ${API}?${ID}0`,
+  east: `POST ${API}?${ID}&clusterName=east`,
+  endEast: `DELETE /cairn/v1/instance/drain?${ID}&clusterName=east`,
+  empty: 'POST /cairn/v1/hosts/drain?ip=127.0.0.1&allowEmpty=true',
   reset: `DELETE /cairn/v1/instance/override?${ID}`,
   remove: `DELETE /cairn/v1/instance?${ID}`,
   unitRemove: `DELETE /cairn/v1/instance?${ID}&ownUnit=true`,
@@ -32,8 +39,8 @@ const STEPS: Readonly<Record<string, string>> = {
 
 async function play(fixture: HttpFixture, steps: string): Promise<InstanceJson | undefined> {
   for (const step of steps.split(' ')) {
-    await fixture.text(STEPS[step] ?? step)
-    fixture.clock.pass(1)
+    if (step !== 'later') await fixture.text(STEPS[step] ?? step)
+    fixture.clock.pass(step === 'later' ? 2_000 : 1)
   }
   return JSON.parse(await fixture.text('GET /cairn/v1/service?serviceName=a')).instances[0]
 }
@@ -57,6 +64,13 @@ test.for([
   ['offline remove start', 'well'],
   ['disable offline stop start', 'off'],
   ['disable stop start', 'well'],
+  ['stop empty remove start', 'drained'],
+  ['timed offline later', 'off'],
+  ['stop declare offline start', 'off'],
+  ['declare disable offline stop start', 'off'],
+  ['weigh zero', 'off'],
+  ['weigh zero weigh', 'well'],
+  ['east nacos endEast end', 'well'],
   ['host dns endHost', 'draining'],
   ['host end', 'drained'],
   ['host end endHost', 'well'],
@@ -142,4 +156,46 @@ test('without a quorum, a drain stays in effect, also after a restart of the app
   vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'no quorum'))
   expect(await fixture.text(STEPS['end'] ?? '')).toMatch(/^503 .*no quorum/)
   expect(await play(fixture, 'stop start')).toMatchObject({ isDrained: true })
+})
+
+test('a second drain of a host covers an exempt application that has stopped', async () => {
+  await using fixture = new HttpFixture()
+  await play(fixture, 'start other keep endHost stop keep start')
+  expect(await fixture.text('GET /nacos/v1/ns/instance/list?serviceName=a')).not.toContain('127.0')
+})
+
+test('without a quorum, a stop hook outweighs an override, which applies again later', async () => {
+  const store = new MemoryStore()
+  await using fixture = new HttpFixture({}, store)
+  await play(fixture, 'start weigh')
+  vi.spyOn(store, 'commit').mockRejectedValue(new CairnError('unavailable', 'no quorum'))
+  expect(await play(fixture, 'zero')).toMatchObject({ weight: 0 })
+  expect(await play(fixture, 'stop start')).toMatchObject({ weight: 2 })
+})
+
+test("a declared entry has its overridden weight again after its application's restart", async () => {
+  await using fixture = new HttpFixture()
+  await play(fixture, 'declare')
+  await fixture.text(`POST /cairn/v1/instance/override?${ID}&weight=7`)
+  expect(await play(fixture, 'start zero stop')).toMatchObject({ weight: 0 })
+  expect(await play(fixture, 'start stop')).toMatchObject({ weight: 7 })
+})
+
+test('a hundred weights can be overridden at once, and a file replaces them', async () => {
+  await using fixture = new HttpFixture()
+  const ports = Array.from({ length: 100 }, (_, i) => i + 1)
+  const apply = async (weight: number): Promise<unknown> => {
+    const instances = ports.map((port) => ({ address: `127.0.0.1:${port}`, weight }))
+    const definition = JSON.stringify({ check: { type: 'none' }, instances })
+    const route = 'PUT /cairn/v1/service/definition?serviceName=a'
+    return (await fixture.request(route, `definition=${definition}`)).status
+  }
+  await apply(1)
+  const weights = ports.map((port) => ({ ip: '127.0.0.1', port, from: 1, to: 5 }))
+  const body = JSON.stringify({ serviceName: 'a', weights })
+  const json = { 'content-type': 'application/json' }
+  expect((await fixture.request('PUT /cairn/v1/service/weights', body, json)).status).toBe(200)
+  expect(await fixture.json('GET /cairn/v1/rules')).toMatchObject({ count: 100 })
+  expect(await apply(2)).toBe(200)
+  expect(await fixture.json('GET /cairn/v1/rules')).toMatchObject({ count: 0 })
 })

@@ -102,10 +102,9 @@ function rulesToDrains(rules: readonly Rule[]): DrainReasons | null {
   const [dns, nacos] = [own, own.filter(coversNacos)].map(
     (some) => some.find(({ label }) => label === undefined) ?? some[0],
   )
-  const isClusterOnly = (dns && isDrain(dns) && dns.cluster !== undefined) || undefined
   return {
     host: host && { until: host.until },
-    dns: dns && { owner: dns.label, isClusterOnly },
+    dns: dns && { owner: dns.label, isClusterOnly: dns.isClusterOnly },
     nacos: nacos && { owner: nacos.label },
     by: latest.by,
     at: latest.at,
@@ -118,12 +117,12 @@ function drainsToRules(
 ): readonly Rule[] {
   if (drains === null || drains.copiedAt === drains.at) return []
   const { host, dns, nacos, by, at } = drains
-  const cluster = dns?.isClusterOnly && instance.cluster
+  const scope = dns?.isClusterOnly && ({ cluster: instance.cluster, isClusterOnly: true } as const)
   const rules: Rule[] = []
   if (host) rules.push({ effect: 'out', by, at, host: ANY_SERVICE, until: host.until })
-  if (nacos) rules.push({ effect: 'out', by, at, label: nacos.owner, cluster })
+  if (nacos) rules.push({ effect: 'out', by, at, label: nacos.owner, ...scope })
   if (dns && (nacos === undefined || nacos.owner !== dns.owner))
-    rules.push({ effect: 'out_of_dns', by, at, label: dns.owner, cluster })
+    rules.push({ effect: 'out_of_dns', by, at, label: dns.owner, ...scope })
   return rules
 }
 

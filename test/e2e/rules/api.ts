@@ -75,8 +75,9 @@ export class Api {
   }
 
   /** Disables an instance as a script does before it stops the application. */
-  async runStopHook(place: Place): Promise<void> {
-    await this.call('PUT /nacos/v1/ns/instance', { ...registrationOf(place), enabled: false })
+  async runStopHook(place: Place, method: 'PUT' | 'PATCH'): Promise<void> {
+    const params = method === 'PUT' ? registrationOf(place) : addressOf(place)
+    await this.call(`${method} /nacos/v1/ns/instance`, { ...params, enabled: false })
   }
 
   async findService(serviceName: string): Promise<ServiceResponse | undefined> {

@@ -136,7 +136,7 @@ export class Model {
     const outlastsRestart = hasAddressScope || values.enabled === false
     const onlyId = outlastsRestart ? undefined : this.registrations.get(place)?.id
     const isReplaced = (earlier: Override): boolean =>
-      earlier.place === place && Object.keys(values).some((key) => key in earlier.values)
+      earlier.place === place && Object.keys(earlier.values).every((key) => key in values)
     const others = this.overrides.filter((earlier) => !isReplaced(earlier))
     this.overrides = [...others, { place, values, onlyId, hasAddressScope }]
     if (values.enabled !== undefined) this.setStopHook(place, false)

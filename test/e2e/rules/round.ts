@@ -6,6 +6,7 @@
  * some kinds of step. The others then follow each other more often, and a fault in one kind does
  * not hide those in the rest.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededRng } from '../../../src/kernel/rng.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { eventually, type TestServer } from '../../support/server.ts'
@@ -19,6 +20,8 @@ const USERS: readonly string[] = ['ann', 'bob']
 const LABEL = 'pipeline'
 /** The chances that a round has a kind of step. Each round draws one of them. */
 const KIND_CHANCES = [0.4, 0.6, 0.9]
+/** A bridge sends a service only twice a second, so faster polling would just cost CPU time. */
+const EXPORT_PAUSE_MS = 80
 
 /** The servers on which rounds are played. */
 export interface RuleSite {
@@ -174,12 +177,17 @@ export class Round {
       }, this.#site.patienceMs)
       if (leak !== undefined) throw new Error(leak)
     }
-    const { remote } = this.#site
-    if (remote === undefined) return
-    await eventually(async () => {
-      const read = (it: string) => outputs.readExport(new Api(remote.url), this.model, it)
-      expectRight(await Promise.all(this.model.services.map(read)))
-    }, this.#site.patienceMs)
+    if (this.#site.remote !== undefined) await this.#expectExports(new Api(this.#site.remote.url))
+  }
+
+  async #expectExports(remote: Api): Promise<void> {
+    for (const service of this.model.services) {
+      await eventually(async () => {
+        const reading = await outputs.readExport(remote, this.model, service)
+        if (!outputs.isRight(reading)) await sleep(EXPORT_PAUSE_MS)
+        expectRight([reading])
+      }, this.#site.patienceMs)
+    }
   }
 
   async #read(

@@ -17,13 +17,6 @@ const ROUTES = [
   ['version=v1'],
 ]
 const CANARY_PERCENTAGES = [undefined, 0, 20, 20, 100]
-const OVERRIDES: readonly OverrideValues[] = [
-  { enabled: false },
-  { enabled: true },
-  { weight: 3 },
-  { version: 'v1' },
-  { version: 'v2' },
-]
 
 export const STEPS: Readonly<Record<string, Step>> = {
   start: atPlace(isStopped, start),
@@ -100,9 +93,12 @@ async function registerAgain(round: Round, place: Place): Promise<void> {
   await round.api().register(place, round.model.registrations.get(place)?.isEnabled)
 }
 
+/** A PUT also sets the weight and the metadata. Where those are overridden, the hook uses PATCH. */
 async function runStopHook(round: Round, place: Place): Promise<void> {
-  round.note(`a stop hook disables ${nameOf(place)}`)
-  await round.api().runStopHook(place)
+  const setsOnlyEnabled = round.model.overridesOf(place).every(({ values }) => 'enabled' in values)
+  const method = setsOnlyEnabled ? 'PUT' : 'PATCH'
+  round.note(`a stop hook disables ${nameOf(place)} with ${method}`)
+  await round.api().runStopHook(place, method)
   round.model.setStopHook(place, true)
 }
 
@@ -208,7 +204,15 @@ function expectOtherDrains(model: Model, subject: Drain['subject'], text: string
 /** All overrides of an instance have one scope, because the manual does not define a mixture. */
 async function override(round: Round, place: Place): Promise<void> {
   const { user } = round.drawActor()
-  const values = round.pick(OVERRIDES)
+  // An override of metadata with the client's own value would store nothing.
+  const otherVersion = place.version === 'v1' ? 'v2' : 'v1'
+  const values = round.pick<OverrideValues>([
+    { enabled: false },
+    { enabled: true },
+    { weight: 3 },
+    { version: otherVersion },
+    { version: otherVersion, weight: 2 },
+  ])
   const [earlier] = round.model.overridesOf(place)
   const hasAddressScope = earlier?.hasAddressScope ?? (place.isEphemeral && round.happens(0.3))
   const { enabled, weight, version } = values

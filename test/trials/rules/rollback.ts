@@ -13,11 +13,9 @@ import { ORDERS, Provider, STOCK } from './provider.ts'
 const WATCH_COUNT = 150
 /** The time that a cluster gets to notice that all its members have the new release. */
 const CONVERSION_MS = 15_000
-const LINES = [
-  'instance drain INSTANCE',
-  'host drain HOST',
-  'instance set INSTANCE --enabled false',
-]
+const INSTANCE_DRAIN = 'instance drain INSTANCE'
+const HOST_DRAIN = 'host drain HOST'
+const LINES = [INSTANCE_DRAIN, HOST_DRAIN, 'instance set INSTANCE --enabled false']
 
 enterNamespaces([])
 
@@ -43,7 +41,7 @@ async function expectOut(member: Member, out: readonly Provider[]): Promise<void
 }
 
 /** Starts the previous release on a stopped member's data, and returns what became of that. */
-async function goBack(member: Member, out: readonly Provider[]): Promise<string> {
+async function goBack(member: Member, line: string, out: readonly Provider[]): Promise<string> {
   const server = await member.launch('previous').catch((error: unknown) => String(error))
   if (typeof server === 'string') {
     assert.match(server, /did not start: \s*\S/, 'the server has exited without a message')
@@ -51,10 +49,18 @@ async function goBack(member: Member, out: readonly Provider[]): Promise<string>
   }
   for (let i = 0; i < WATCH_COUNT; i++) {
     await expectOut(member, out)
+    // In the previous release, only a host's drain outlasts a restart of the application.
+    if (i === WATCH_COUNT / 2 && line === HOST_DRAIN)
+      for (const provider of out) await provider.restart().catch(() => undefined)
     await sleep(100)
   }
+  const answers = await Promise.all(out.map(({ service }) => member.list(service).catch(String)))
+  const errors = server.log.filter(({ level }) => level === 'error' || level === 'fatal')
   await member.stop()
-  return 'the server has started, and returned no instance that was out'
+  if (answers.every((addresses) => Array.isArray(addresses) && addresses.length > 0))
+    return 'the server has started, and returns only the other instances'
+  assert.ok(errors.length > 0, `the server answers ${JSON.stringify(answers)}, and logs no error`)
+  return `the server does not serve, and logs ${JSON.stringify(errors[0])}`
 }
 
 async function tryStandalone(line: string): Promise<void> {
@@ -65,7 +71,7 @@ async function tryStandalone(line: string): Promise<void> {
   await server.start('next')
   await takeOut(server, line, out)
   await server.stop()
-  console.log(`standalone, after ${line}: ${await goBack(server, out)}`)
+  console.log(`standalone, after ${line}: ${await goBack(server, line, out)}`)
 }
 
 /** A member that was down when the rule was stored has it only in etcd, and not on its own disk. */
@@ -78,10 +84,10 @@ async function tryMember(missesRule: boolean): Promise<void> {
   const out = await startProviders(a)
   await sleep(CONVERSION_MS)
   if (missesRule) await c.stop()
-  await takeOut(a, 'instance drain INSTANCE', out)
+  await takeOut(a, INSTANCE_DRAIN, out)
   for (const member of [b, c]) await eventually(() => expectOut(member, out))
   await c.stop()
-  const outcome = await goBack(c, out)
+  const outcome = await goBack(c, INSTANCE_DRAIN, out)
   console.log(`a member that has ${missesRule ? 'missed' : 'seen'} the rule: ${outcome}`)
   for (const member of [a, b]) await expectOut(member, out)
   await Promise.all([a.stop(), b.stop()])

@@ -39,7 +39,7 @@ export class Api {
       if (value !== undefined) query.set(name, String(value))
     const isNacos = path.startsWith('/nacos/')
     const response = await sendRequest(
-      `${this.#url}${isNacos ? '' : '/cairn/v1'}${path}?${query}`,
+      `${this.#url}${isNacos ? '' : '/cairn/v1'}${path}?${query.toString()}`,
       {
         method,
         // Cairn treats client libraries in a way of their own.

@@ -111,9 +111,10 @@ export class Model {
   delete(place: Place): void {
     this.stop(place)
     this.reset(place)
-    this.drains = this.drains
-      .filter(({ subject }) => subject !== place)
-      .map((drain) => ({ ...drain, remembered: drain.remembered.filter((it) => it !== place) }))
+    this.undrain(place)
+    this.drains = this.drains.map((drain) => {
+      return { ...drain, remembered: drain.remembered.filter((it) => it !== place) }
+    })
     if (!this.placesOf(place.ip).some((it) => this.isKnown(it))) this.undrain(place.ip)
   }
 

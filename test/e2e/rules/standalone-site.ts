@@ -1,6 +1,7 @@
 /** One server with a bridge to a second one, which stands in for another registry. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { sendRequest } from '../../support/send-request.ts'
 import { runCairn, TestServer, type StartOptions } from '../../support/server.ts'
 import type { Model } from './model.ts'
 import { addUsers, type Round, type RuleSite } from './round.ts'
@@ -78,7 +79,7 @@ export class StandaloneSite implements RuleSite, AsyncDisposable {
 
   async #backUp(round: Round): Promise<void> {
     round.note('a backup is made')
-    const response = await fetch(`${this.#server.url}/cairn/v1/backup`)
+    const response = await sendRequest(`${this.#server.url}/cairn/v1/backup`)
     if (!response.ok) throw new Error(`the backup failed: ${await response.text()}`)
     writeFileSync(this.#backupFile, await response.bytes())
     this.#saved = round.model.copy()

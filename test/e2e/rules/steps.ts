@@ -195,9 +195,9 @@ function expectOtherDrains(model: Model, subject: Drain['subject'], text: string
   const named = otherDrains.map(({ by, owner }) => owner ?? by)
   const required = model.drainsOf(subject).map(({ owner }) => owner)
   const overlapping = model.placesOf(subject).flatMap((place) => [place, place.ip])
-  const allowed = overlapping.flatMap((it) => model.drainsOf(it)).map(({ owner }) => owner)
+  const allowed = new Set(overlapping.flatMap((it) => model.drainsOf(it)).map(({ owner }) => owner))
   const isComplete = required.every((owner) => named.includes(owner))
-  if (!isComplete || named.some((owner) => !allowed.includes(owner)))
+  if (!isComplete || named.some((owner) => !allowed.has(owner)))
     throw new Error(`otherDrains should name [${required.join(', ')}]: ${text}`)
 }
 

@@ -50,8 +50,12 @@ export class Member {
 
   async start(release: Release): Promise<void> {
     const server = await this.launch(release)
-    await eventually(async () => assert.equal(await this.#fetchText('/readyz'), 'ok'))
+    await this.waitUntilReady()
     this.ready = server
+  }
+
+  async waitUntilReady(withinMs?: number): Promise<void> {
+    await eventually(async () => assert.equal(await this.#fetchText('/readyz'), 'ok'), withinMs)
   }
 
   async stop(): Promise<void> {
@@ -70,7 +74,7 @@ export class Member {
 
   /** Sends a request, and returns the body of the response. Throws if it fails. */
   request(method: string, path: string, params: Readonly<Record<string, string>>): Promise<string> {
-    return this.#fetchText(`${path}?${new URLSearchParams(params)}`, method)
+    return this.#fetchText(`${path}?${new URLSearchParams(params).toString()}`, method)
   }
 
   /** Returns all addresses of a service in DNS. Throws if there is none. */

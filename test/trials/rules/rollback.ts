@@ -13,6 +13,8 @@ import { ORDERS, Provider, STOCK } from './provider.ts'
 const WATCH_COUNT = 150
 /** The time that a cluster gets to notice that all its members have the new release. */
 const CONVERSION_MS = 15_000
+/** After this time, a member that is not ready must keep drained instances out too. */
+const CATCH_UP_MS = 30_000
 const INSTANCE_DRAIN = 'instance drain INSTANCE'
 const HOST_DRAIN = 'host drain HOST'
 const LINES = [INSTANCE_DRAIN, HOST_DRAIN, 'instance set INSTANCE --enabled false']
@@ -41,12 +43,19 @@ async function expectOut(member: Member, out: readonly Provider[]): Promise<void
 }
 
 /** Starts the previous release on a stopped member's data, and returns what became of that. */
-async function goBack(member: Member, line: string, out: readonly Provider[]): Promise<string> {
+async function goBack(
+  member: Member,
+  line: string,
+  out: readonly Provider[],
+  isBehind: boolean = false,
+): Promise<string> {
   const server = await member.launch('previous').catch((error: unknown) => String(error))
   if (typeof server === 'string') {
     assert.match(server, /did not start: \s*\S/, 'the server has exited without a message')
     return server.trim()
   }
+  // In any release, a member answers from its own copy until it has caught up.
+  if (isBehind) await member.waitUntilReady(CATCH_UP_MS).catch(() => undefined)
   for (let i = 0; i < WATCH_COUNT; i++) {
     await expectOut(member, out)
     // In the previous release, only a host's drain outlasts a restart of the application.
@@ -87,7 +96,7 @@ async function tryMember(missesRule: boolean): Promise<void> {
   await takeOut(a, INSTANCE_DRAIN, out)
   for (const member of [b, c]) await eventually(() => expectOut(member, out))
   await c.stop()
-  const outcome = await goBack(c, INSTANCE_DRAIN, out)
+  const outcome = await goBack(c, INSTANCE_DRAIN, out, missesRule)
   console.log(`a member that has ${missesRule ? 'missed' : 'seen'} the rule: ${outcome}`)
   for (const member of [a, b]) await expectOut(member, out)
   await Promise.all([a.stop(), b.stop()])

@@ -51,7 +51,7 @@ async function goBack(
 ): Promise<string> {
   const server = await member.launch('previous').catch((error: unknown) => String(error))
   if (typeof server === 'string') {
-    assert.match(server, /did not start: \s*\S/, 'the server has exited without a message')
+    assert.match(server, /did not start: \s*\S/, `the server gives no reason: ${server}`)
     return server.trim()
   }
   // In any release, a member answers from its own copy until it has caught up.

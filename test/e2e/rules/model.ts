@@ -111,9 +111,10 @@ export class Model {
   delete(place: Place): void {
     this.stop(place)
     this.reset(place)
-    this.drains = this.drains
-      .filter(({ subject }) => subject !== place)
-      .map((drain) => ({ ...drain, remembered: drain.remembered.filter((it) => it !== place) }))
+    this.undrain(place)
+    this.drains = this.drains.map((drain) => {
+      return { ...drain, remembered: drain.remembered.filter((it) => it !== place) }
+    })
     if (!this.placesOf(place.ip).some((it) => this.isKnown(it))) this.undrain(place.ip)
   }
 
@@ -136,7 +137,7 @@ export class Model {
     const outlastsRestart = hasAddressScope || values.enabled === false
     const onlyId = outlastsRestart ? undefined : this.registrations.get(place)?.id
     const isReplaced = (earlier: Override): boolean =>
-      earlier.place === place && Object.keys(values).some((key) => key in earlier.values)
+      earlier.place === place && Object.keys(earlier.values).every((key) => key in values)
     const others = this.overrides.filter((earlier) => !isReplaced(earlier))
     this.overrides = [...others, { place, values, onlyId, hasAddressScope }]
     if (values.enabled !== undefined) this.setStopHook(place, false)

@@ -142,6 +142,7 @@ test.each([
     'is drained with its host by operator key with the label repair',
   ],
   ['instance drain web 10.0.0.1:80', 'is drained by'],
+  ['instance set web 10.0.0.1:80 --enabled false', 'is kept offline by'],
 ])('apply --wait fails for a new instance after %s', async (line, cause) => {
   const folder = mkdtempSync(join(tmpdir(), 'cairn-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
@@ -150,11 +151,14 @@ test.each([
     file,
     '[service.web]\ncheck = { type = "none" }\ninstances = ["10.0.0.1:80", "10.0.0.3:80"]\n',
   )
+  await http.text(`POST ${INSTANCE}10.0.0.1&ephemeral=false`)
   await cairn(operator, line)
-  await http.text(`DELETE ${INSTANCE}10.0.0.1`)
+  for (const isEphemeral of [true, false])
+    await http.text(`DELETE ${INSTANCE}10.0.0.1&ephemeral=${isEphemeral}`)
   const { code, stderr } = await cairn(operator, `apply ${file} --wait`)
   expect(stderr).toMatch(new RegExp(`^10.0.0.1:80 of web.nacos ${cause}`, 'm'))
-  expect(stderr).toContain(`to end that: cairn ${line.replace('drain', 'undrain')}\n`)
+  const end = line.replace('drain', 'undrain').replace('--enabled false', '--reset')
+  expect(stderr).toContain(`to end that: cairn ${end}\n`)
   expect(stderr).toContain('the files are applied, but 1 new instance gets no traffic')
   expect(code).toBe(1)
   expect(await cairn(operator, `apply ${file} --wait`)).toMatchObject({ code: 0 })

@@ -279,7 +279,7 @@ export function createEngine(
   )
   const distro = cluster?.distro
   if (cluster !== undefined) probes.joinCluster(cluster.queries, cluster.membership)
-  if (cluster !== undefined) former.joinCluster(cluster.queries)
+  if (cluster !== undefined) former.joinCluster(cluster.queries, cluster.distro)
   const changeLogger = new ChangeLogger(telemetry, clock, settings.loggedChangesMax ?? 0)
   registry.onCommit((changes) => changeLogger.log(changes))
   const pendingRecords = new PendingRecords({ registry, durable, clock, isOwnedByPeer })

@@ -67,6 +67,7 @@ export interface DistroDriverDeps extends CheckResultDeps {
 export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly records: DistroRecords
   readonly antiEntropy: AntiEntropy
+  onPeerConnect: (() => void) | undefined
   readonly #deps: DistroDriverDeps
   readonly #decisions: ExpiryDecisions
   readonly #checkResults: CheckResultSync
@@ -128,6 +129,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const onConnect = (name: MemberName): void => {
       this.#checkResults.onConnect(name)
       this.#loader.onConnect(name)
+      this.onPeerConnect?.()
     }
     this.#timers.push(peers.listen((from, bytes) => this.#onMessage(from, bytes), onConnect))
     every(REPORT_INTERVAL_MS, () => this.#report())

@@ -12,7 +12,7 @@ import type { AppliedChange, InstancePut } from '../../core/registry/changes.ts'
 import { splitInstanceKey } from '../../core/registry/ids.ts'
 import type { Instance, OwnInstance } from '../../core/registry/instance.ts'
 import { canonicalHostOf } from '../../core/registry/instances.ts'
-import { withoutRules } from '../../core/registry/rules/apply-rules.ts'
+import { rulesOf, withoutRules } from '../../core/registry/rules/apply-rules.ts'
 import {
   fromAddressOverride,
   isKeptField,
@@ -137,8 +137,12 @@ export class FormerForms implements Disposable {
     this.#timer?.[Symbol.dispose]()
   }
 
-  joinCluster(queries: Pick<ClusterQueries, 'query' | 'handle'>): void {
+  joinCluster(
+    queries: Pick<ClusterQueries, 'query' | 'handle'>,
+    distro: { onPeerConnect: (() => void) | undefined },
+  ): void {
     this.#queries = queries
+    distro.onPeerConnect = () => this.#sendCopies()
     queries.handle(REVISION_TOPIC, () => `${this.#deps.durable.appliedRevision}`)
   }
 
@@ -257,6 +261,23 @@ export class FormerForms implements Disposable {
     } catch (error) {
       if (!(error instanceof CairnError)) throw error
     }
+  }
+
+  /**
+   * A rule makes no new version of an ephemeral instance's record. A member that has missed the
+   * rule, and returns with 0.12.0, would therefore take its own record for the current one.
+   */
+  #sendCopies(): void {
+    if (!this.hasOlderMember) return
+    const { registry, book } = this.#deps
+    const subjects = Array.from(book.entries(), ({ subject }) => subject)
+    const changes = listInstancesOf(registry.snapshot, subjects)
+      .filter((one) => !isPersistent(one) && rulesOf(one.instance).some(hasCopy))
+      .map(({ ref, instance }): InstancePut => {
+        const after = { ...instance }
+        return { kind: 'instance_put', ref, after, reason: 'rules_renewed', isDecision: true }
+      })
+    if (changes.length > 0) registry.commit(changes)
   }
 
   #withConverted(subject: Subject): readonly Rule[] {

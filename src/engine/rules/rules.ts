@@ -157,8 +157,8 @@ export class Rules {
     // An undrain may exempt instances, which must work at any size.
     if (added === undefined || growth <= 0) return
     if (length > SUBJECT_LENGTH_MAX) {
-      const limit = `the rules of one host or address must not exceed ${SUBJECT_LENGTH_MAX} characters`
-      throw new CairnError('too_large', `${limit}: end some of those in cairn host rules`)
+      const problem = `the rules of one host or address exceed ${SUBJECT_LENGTH_MAX} characters`
+      throw new CairnError('too_large', `${problem}: end some of those in cairn host rules`)
     }
     if (this.#deps.book.lengthOf(added.user) + growth > ACCOUNT_LENGTH_MAX) {
       const problem = 'this account has too many drains and overrides'

@@ -228,17 +228,20 @@ test('an old form is removed only once every peer that replies has its rule', as
 test.for([
   ['has never joined', undefined],
   ['has gone back to 0.12.0', 9],
-] as const)('the drain of a stopped application stays beside a member that %s', async ([, later]) => {
-  let level: number | undefined = 10
-  const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
-  const { member, clock } = await startClustered({ features })
-  await member.naming.register(toWrite(WEB), BEATING)
-  await drain(member, WEB, BEATING.key, { label: 'ops', coversNacos: true })
-  await member.naming.deregister(toWrite(WEB), BEATING.key)
-  level = later
-  await pass(clock, 61_000)
-  expect(member.rules.list(ADMIN)).toMatchObject([
-    { rule: { label: 'ops', vacantSince: expect.any(Number) } },
-  ])
-  member[Symbol.dispose]()
-})
+] as const)(
+  'the drain of a stopped application stays beside a member that %s',
+  async ([, later]) => {
+    let level: number | undefined = 10
+    const features = { others: [OTHER], isConnected: () => true, featureLevelOf: () => level }
+    const { member, clock } = await startClustered({ features })
+    await member.naming.register(toWrite(WEB), BEATING)
+    await drain(member, WEB, BEATING.key, { label: 'ops', coversNacos: true })
+    await member.naming.deregister(toWrite(WEB), BEATING.key)
+    level = later
+    await pass(clock, 61_000)
+    expect(member.rules.list(ADMIN)).toMatchObject([
+      { rule: { label: 'ops', vacantSince: expect.any(Number) } },
+    ])
+    member[Symbol.dispose]()
+  },
+)

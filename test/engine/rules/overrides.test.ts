@@ -297,7 +297,7 @@ describe('an override of an address', () => {
     const fill = async (): Promise<void> => {
       for (let round = 0; round < 40; round++) await setKeys(round)
     }
-    await expect(fill()).rejects.toThrow('must not exceed 200000 characters')
+    await expect(fill()).rejects.toThrow('exceed 200000 characters')
   })
 })
 

@@ -33,7 +33,11 @@ import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
 import { rejectInvalid } from '../../../core/routing/metadata-errors.ts'
 import { parseMetadata, type MetadataLimits } from '../../../core/nacos/parse-metadata.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
-import { fieldsSetBy, overridesOf, withoutDrains } from '../../../core/registry/rules/apply-rules.ts'
+import {
+  fieldsSetBy,
+  overridesOf,
+  withoutDrains,
+} from '../../../core/registry/rules/apply-rules.ts'
 import type { ListedRule } from '../../../engine/rules/rules.ts'
 import { reset, withValues } from '../../../core/routing/impact.ts'
 

@@ -112,7 +112,7 @@ function overridesAmong(
   )
 }
 
-/** Returns true if an update to `values` takes out of traffic what a rule and the client keep in. */
+/** Returns true if an update to `values` takes out what a rule and the client keep in traffic. */
 function isStoppedBy({ effect, value }: Rule, values: ClientFields, client: ClientFields): boolean {
   if (effect !== 'weight' && effect !== 'enabled') return false
   return isOut(valueOf(values, effect)) && !isOut(value) && !isOut(valueOf(client, effect))

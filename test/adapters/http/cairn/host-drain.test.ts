@@ -94,7 +94,9 @@ test.for([
   expect(instance?.isDrained ? 'drained' : instance?.state).toBe(state)
   expect(instance?.metadata).toEqual({})
   const listed = await fixture.text('GET /nacos/v1/ns/instance/list?serviceName=a')
-  expect(listed.includes('127.0.0.1')).toBe(state === 'well' || state === 'draining')
+  // Nacos lists an instance with the weight 0, and its clients skip it.
+  const isListed = state === 'well' || state === 'draining' || instance?.weight === 0
+  expect(listed.includes('127.0.0.1')).toBe(isListed)
 })
 
 test('a kept drain has no expiry on the running instance, and spares other overrides', async () => {

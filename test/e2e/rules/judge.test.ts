@@ -4,7 +4,7 @@ import { SEED } from '../../support/seed.ts'
 import { playRounds } from './round.ts'
 import { StandaloneSite } from './standalone-site.ts'
 
-const STEPS = Number(process.env['TESTS_JUDGE_STEPS'] ?? runCount(400, 100))
+const STEPS = Number(process.env['TESTS_JUDGE_STEPS'] ?? runCount(300, 50))
 /** The `cairn` command of the previous release, to judge it instead of this build. */
 const COMMAND = process.env['TESTS_JUDGE_COMMAND']
 

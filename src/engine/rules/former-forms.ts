@@ -151,7 +151,7 @@ export class FormerForms implements Disposable {
   }
 
   listSubjects(host?: string): readonly Subject[] {
-    return [...this.#subjects.values().filter((subject) => subject.host === (host ?? subject.host))]
+    return [...this.#subjects.values()].filter((subject) => subject.host === (host ?? subject.host))
   }
 
   listHostRules(): readonly HostRule[] {
@@ -492,5 +492,7 @@ function isPersistent({ key }: InstanceTarget): boolean {
 }
 
 function describeCopies(rules: readonly Rule[]): string {
-  return JSON.stringify(rules.filter(hasCopy).map((rule) => ({ ...rule, vacantSince: undefined })))
+  return JSON.stringify(rules.filter(hasCopy), (key, value: unknown) =>
+    key === 'vacantSince' ? undefined : value,
+  )
 }

@@ -182,8 +182,7 @@ export class RuleEnds implements Disposable {
   /** Without a quorum, the application's own entry serves until the write succeeds. */
   async #endStopHooks(): Promise<void> {
     for (const [key, subject] of this.#restarted) {
-      const edit: RuleEdit = (rules) => rules.filter(({ isStopHook }) => isStopHook !== true)
-      if (await this.#tryEdit(subject, edit)) this.#restarted.delete(key)
+      if (await this.#tryEdit(subject, withoutStopHooks)) this.#restarted.delete(key)
     }
     const retry = (): void => void this.#endStopHooks()
     this.#retry = this.#restarted.size > 0 ? this.#deps.clock.after(RETRY_MS, retry) : undefined
@@ -199,4 +198,8 @@ export class RuleEnds implements Disposable {
       throw error
     }
   }
+}
+
+function withoutStopHooks(rules: readonly Rule[]): readonly Rule[] {
+  return rules.filter(({ isStopHook }) => isStopHook !== true)
 }

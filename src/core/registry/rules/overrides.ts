@@ -51,7 +51,7 @@ export function setOverrides(
     const others = result.filter((one) => one.effect !== effect || !overlaps(one, instance))
     const isUnchanged = value === valueOf(before, effect) && terms.until === undefined
     if (terms.isStopHook === true) {
-      if (!isUnchanged) result = [...result, rule]
+      if (!isUnchanged) result = result.concat(rule)
     } else if (isOffline(rule)) {
       if (!isUnchanged || !isOfflineForGood)
         result = [...others, { ...rule, ...offlineScope, upTo: undefined }]

@@ -69,7 +69,9 @@ export function listInstancesOf(
 
 function listOnHosts({ namespaces }: Snapshot, hosts: ReadonlySet<string>): PlacedInstance[] {
   const found: PlacedInstance[] = []
-  const groups = [...namespaces.values()].flatMap((namespace) => [...namespace.groups.values()])
+  const groups = [...namespaces.values()].flatMap((namespace) =>
+    Array.from(namespace.groups.values()),
+  )
   for (const { services } of groups) {
     for (const { ref, instances } of services.values()) {
       for (const instance of instances.list) {

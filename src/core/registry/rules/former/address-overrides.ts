@@ -21,7 +21,7 @@ const KEPT_FIELD = `metadata.${HOST_MARK}`
 
 /** Throws if the list is corrupt. */
 export function readAddressOverrides(value: unknown): readonly AddressOverride[] | undefined {
-  const overrides = objectsIn(value).map((json) => ({
+  const overrides = Array.from(objectsIn(value), (json) => ({
     ...json,
     key: parseInstanceKey(String(json['key'])),
     by: String(json['by']),

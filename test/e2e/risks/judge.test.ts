@@ -1,11 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { runCount } from '../../support/long.ts'
 import { SEED } from '../../support/seed.ts'
 import { startUpstream } from './answers.ts'
 import { CHANGES } from './changes.ts'
 import { Judge, startObservingServer } from './judge.ts'
 
-const COUNT = Number(process.env['TESTS_JUDGE_CHANGES'] ?? 240)
+const COUNT = Number(process.env['TESTS_JUDGE_CHANGES'] ?? runCount(240, 40))
 /** The `cairn` command of the previous release, to judge it instead of this build. */
 const COMMAND = process.env['TESTS_JUDGE_COMMAND']
 const KINDS = [

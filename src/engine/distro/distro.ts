@@ -67,7 +67,8 @@ export interface DistroDriverDeps extends CheckResultDeps {
 export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
   readonly records: DistroRecords
   readonly antiEntropy: AntiEntropy
-  onPeerConnect: (() => void) | undefined
+  /** Called before the first page is made for a member that loads all records. */
+  onPeerLoad: (() => void) | undefined
   readonly #deps: DistroDriverDeps
   readonly #decisions: ExpiryDecisions
   readonly #checkResults: CheckResultSync
@@ -129,7 +130,6 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
     const onConnect = (name: MemberName): void => {
       this.#checkResults.onConnect(name)
       this.#loader.onConnect(name)
-      this.onPeerConnect?.()
     }
     this.#timers.push(peers.listen((from, bytes) => this.#onMessage(from, bytes), onConnect))
     every(REPORT_INTERVAL_MS, () => this.#report())
@@ -413,6 +413,7 @@ export class Distro implements ClusterExpiryPolicy, NamingCluster, Disposable {
 
   #handleRequest(from: MemberName, message: SyncRequest): void {
     if (message.kind === 'load') {
+      if (message.from === 0) this.onPeerLoad?.()
       const { state, clock, self } = this.#deps
       const hasHeartbeats =
         knowsLiveness(state.current, clock.now()) && state.may('speak_for_cluster')

@@ -139,10 +139,10 @@ export class FormerForms implements Disposable {
 
   joinCluster(
     queries: Pick<ClusterQueries, 'query' | 'handle'>,
-    distro: { onPeerConnect: (() => void) | undefined },
+    distro: { onPeerLoad: (() => void) | undefined },
   ): void {
     this.#queries = queries
-    distro.onPeerConnect = () => this.#sendCopies()
+    distro.onPeerLoad = () => this.#sendCopies()
     queries.handle(REVISION_TOPIC, () => `${this.#deps.durable.appliedRevision}`)
   }
 

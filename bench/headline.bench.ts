@@ -26,6 +26,8 @@ The lost requests need root, and use the languages that are installed: Python, N
   --only REGEXP    measures only the rows that match, such as 'heartbeat|SRV' or 'lost requests'
   --rounds 5       how often each server takes its turn in each row
   --seconds 2      the length of a turn
+  --rules N        drains N hosts without instances before Cairn's DNS answers and Nacos clients
+                   are measured. The baseline gets no drains.
   --faults 12      the number of faults in each row of the lost requests
   --routes direct  how the lookups of those requests reach a server, as a list with commas: direct,
                    dnsmasq (on the callers' host) and coredns (by the README's recipe)
@@ -70,6 +72,7 @@ function parseOptions() {
         only: { type: 'string', default: '' },
         rounds: { type: 'string', default: '5' },
         seconds: { type: 'string', default: '2' },
+        rules: { type: 'string' },
         faults: { type: 'string', default: '12' },
         routes: { type: 'string', default: 'direct' },
         tiny: { type: 'boolean', default: false },
@@ -93,6 +96,7 @@ const options = {
   only: new RegExp(values.only, 'i'),
   rounds: parseCount(values.rounds),
   seconds: parseCount(values.seconds),
+  rules: values.rules === undefined ? 0 : parseCount(values.rules),
   faults: parseCount(values.faults),
   routes: [...new Set(values.routes.split(',').map(parseRoute))],
   isTiny: values.tiny,

@@ -20,6 +20,8 @@ export interface BenchOptions {
   /** The routes of the lost requests, and the number of faults in each of their rows. */
   readonly routes: readonly Route[]
   readonly faults: number
+  /** The number of rules that Cairn has while it is measured. */
+  readonly rules: number
   readonly isTiny: boolean
   /** A temporary directory. */
   readonly folder: string

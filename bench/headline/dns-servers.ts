@@ -8,7 +8,7 @@ import { plainZone, writeLocalData, writeZone, zonesOf } from '../dns/zones.ts'
 import { populate } from '../http/populate.ts'
 import { CLIENT_CORE, findFreePort } from '../process.ts'
 import { CAIRN, showProgress, type Comparison, type Contender } from './comparison.ts'
-import { startBuild, startProgram } from './servers.ts'
+import { addRules, startBuild, startProgram, type StartedCairn } from './servers.ts'
 
 interface DnsServer extends Contender {
   readonly dnsPort: number
@@ -50,7 +50,9 @@ export async function startDnsServers(
     showProgress(`${server.name} serves DNS`)
   }
   for (const [name, command] of builds) {
-    await add(await startCairn(name, command, site))
+    const cairn = await startCairn(name, command, site)
+    if (name === CAIRN) await addRules(cairn.httpPort, comparison.options.rules)
+    await add(cairn)
     await add(await startCairnWithFiles(name, command, site), true, true)
   }
   if (comparison.findPeer('Knot DNS', 'knotd')) {
@@ -74,7 +76,7 @@ function startUpstream(command: string, folder: string): Promise<DnsServer> {
   return startBuild('upstream', command, { folder, zones, core: CLIENT_CORE })
 }
 
-async function startCairn(name: string, command: string, site: DnsSite): Promise<DnsServer> {
+async function startCairn(name: string, command: string, site: DnsSite): Promise<StartedCairn> {
   const cairn = await startBuild(name, command, {
     folder: site.folder,
     zones: { [`${STATIC_ZONE}.zone`]: writeZone(plainZone(STATIC_ZONE, site.names)) },

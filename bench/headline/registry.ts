@@ -4,11 +4,11 @@ import { median } from '../dns/report.ts'
 import { sendHeartbeats } from '../http/heartbeats.ts'
 import { populate } from '../http/populate.ts'
 import { BenchProcess, SERVER_CORE, sleep } from '../process.ts'
-import { showProgress, type Comparison, type Contender, type Turn } from './comparison.ts'
+import { CAIRN, showProgress, type Comparison, type Contender, type Turn } from './comparison.ts'
 import { changeWeight, joinSharedService, LOADS, type GrpcLoad } from './grpc-loads.ts'
 import { LARGE_SIZES, LargeService, largeServiceRow } from './large-service.ts'
 import { PacedClients } from './paced-clients.ts'
-import { isListening, startBuild } from './servers.ts'
+import { addRules, isListening, startBuild } from './servers.ts'
 
 const NACOS = 'Nacos'
 const NACOS_PORT = 8848
@@ -133,6 +133,7 @@ async function startRegistries(
   for (const [name, command] of builds) {
     const { server, httpPort } = await startBuild(name, command, { folder })
     registries.push({ server: stack.use(server), httpPort })
+    if (name === CAIRN) await addRules(httpPort, comparison.options.rules)
   }
   if (nacos === undefined) {
     comparison.note('Nacos is left out, because --nacos gives no command for it.')

@@ -51,6 +51,17 @@ export async function startBuild(
   return { server, httpPort, dnsPort }
 }
 
+/** Drains `count` hosts that have no instances. */
+export async function addRules(httpPort: number, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    const query = `ip=127.200.${i >> 8}.${i & 255}&allowEmpty=true`
+    const url = `http://127.0.0.1:${httpPort}/cairn/v1/hosts/drain?${query}`
+    const response = await fetch(url, { method: 'POST' })
+    const text = await response.text()
+    if (!response.ok) throw new Error(`cannot drain a host: ${text}`)
+  }
+}
+
 /** Starts a program on one core, and waits until it accepts TCP connections. */
 export function startProgram(
   name: string,

@@ -9,7 +9,7 @@ beforeEach(() => {
 
 function createComparison(): Comparison {
   const builds = new Map([CAIRN, BASELINE].map((name) => [name, 'cairn']))
-  const sizes = { rounds: 3, seconds: 1, faults: 1, isTiny: true }
+  const sizes = { rounds: 3, seconds: 1, faults: 1, rules: 0, isTiny: true }
   return new Comparison({ builds, nacos: undefined, only: /./, routes: [], folder: '', ...sizes })
 }
 

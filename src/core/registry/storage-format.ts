@@ -291,10 +291,10 @@ export function servicePathOf({ namespace, group, name }: ServiceRef): string {
 }
 
 /** Escapes `/`, the path separator, and `%` in a name. */
-function escapeName(name: string): string {
+export function escapeName(name: string): string {
   return /[%/]/.test(name) ? name.replaceAll('%', '%25').replaceAll('/', '%2F') : name
 }
 
-function unescapeName(name: string): string {
+export function unescapeName(name: string): string {
   return name.includes('%') ? name.replaceAll('%2F', '/').replaceAll('%25', '%') : name
 }

@@ -155,24 +155,44 @@ export function describeDrains(instance: Instance): string {
 /**
  * Splits a write of an instance's values, such as a PUT of Nacos' API or a service file. A value
  * that an override already sets was only read and sent back, so the instance keeps its own. Any
- * other value is newer than the override, and replaces it. A stop hook need not, and so works
- * without a quorum.
+ * other value is newer than the override, and replaces it, unless it comes from the application.
  */
 export function splitWrite(
   before: Instance,
   written: ClientFields,
 ): { readonly values: ClientFields; readonly replaced: readonly Rule[] } {
   const { weight, enabled, metadata } = written
-  const client = withoutOverride(withoutRules(before))
-  const overrides = overridesOf(before).filter(
-    (rule) => !(before.kind === 'ephemeral' && isStoppedBy(rule, written, client)),
-  )
+  const overrides = overridesOf(before)
   const kept = overrides.filter(({ effect, value }) => valueOf(written, effect) === value)
   const own = projectFields(before.ruled?.own ?? before, fieldsSetBy(kept))
   return {
     values: withFields({ weight, enabled, metadata }, own),
-    replaced: overrides.filter((rule) => !kept.includes(rule)),
+    replaced: overrides.filter(
+      (rule) => !kept.includes(rule) && !isFromApplication(rule, before, written),
+    ),
   }
+}
+
+/**
+ * Nacos' API serves operators and applications alike. Two updates of an ephemeral instance are the
+ * application's, and so end no rule and need no quorum:
+ *
+ * - A stop hook takes the instance out of traffic, and may repeat its other registered values.
+ * - After a warm-up, an instance that has registered out of traffic asks for it.
+ */
+function isFromApplication(rule: Rule, before: Instance, written: ClientFields): boolean {
+  if (before.kind !== 'ephemeral') return false
+  const own = withoutRules(before)
+  const client = withoutOverride(own)
+  const { effect, value } = rule
+  const isWarmUp = [value, valueOf(own, effect), valueOf(client, effect)].every(isOut)
+  if (isWarmUp || isStoppedBy(rule, written, client)) return true
+  const ruled = withFields(client, fieldsSetBy(overridesOf(before)))
+  const stops = (['enabled', 'weight'] as const).some(
+    (field) => isOut(valueOf(written, field)) && !isOut(valueOf(ruled, field)),
+  )
+  const sent = valueOf(written, effect)
+  return stops && !isOut(sent) && sent === valueOf(client, effect)
 }
 
 export function fieldsSetBy(overrides: readonly Rule[]): OverridableFields {

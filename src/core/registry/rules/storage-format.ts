@@ -14,7 +14,13 @@ import {
   type JsonObject,
 } from '../../../kernel/json.ts'
 import { parseClusterName, parsePort, parseWeight } from '../ids.ts'
-import { readInstanceKey, readServicePath, servicePathOf } from '../storage-format.ts'
+import {
+  escapeName,
+  readInstanceKey,
+  readServicePath,
+  servicePathOf,
+  unescapeName,
+} from '../storage-format.ts'
 import type { HostCoverage, Rule, RuleValue } from './rule.ts'
 import { readScope } from './scopes.ts'
 import type { Subject } from './subject.ts'
@@ -23,12 +29,13 @@ import type { Subject } from './subject.ts'
 export const RULES_PREFIX = 'decision/'
 
 export function rulesKey({ host, address }: Subject): string {
-  if (address === undefined) return RULES_PREFIX + host
-  return `${RULES_PREFIX}${host}/${address.port}/${servicePathOf(address.ref)}`
+  const hostKey = RULES_PREFIX + escapeName(host)
+  return address ? `${hostKey}/${address.port}/${servicePathOf(address.ref)}` : hostKey
 }
 
 export function readRulesKey(key: string): Subject {
-  const [host = '', port, ...path] = key.slice(RULES_PREFIX.length).split('/')
+  const [escaped = '', port, ...path] = key.slice(RULES_PREFIX.length).split('/')
+  const host = unescapeName(escaped)
   if (port === undefined) return { host }
   return { host, address: { ref: readServicePath(path.join('/')), port: parsePort(port) } }
 }

@@ -16,8 +16,10 @@ const STEPS: Readonly<Record<string, string>> = {
   enable: `PUT ${API}/partial?${ID}&enabled=true`,
   weigh: `POST /cairn/v1/instance/override?${ID}&weight=2&scope=address`,
   offline: `POST /cairn/v1/instance/override?${ID}&enabled=false`,
+  online: `POST /cairn/v1/instance/override?${ID}&enabled=true`,
   timed: `POST /cairn/v1/instance/override?${ID}&enabled=false&for=1s`,
   zero: `PUT ${API}/partial?${ID}&weight=0`,
+  hook: `PUT ${API}?${ID}&enabled=false&weight=1`,
   declare: `POST ${API}?${ID}&ephemeral=false`,
   other: `POST ${API}?${ID}0`,
   east: `POST ${API}?${ID}&clusterName=east`,
@@ -68,6 +70,11 @@ test.for([
   ['timed offline later', 'off'],
   ['stop declare offline start', 'off'],
   ['declare disable offline stop start', 'off'],
+  ['offline stop selfDisable enable', 'off'],
+  ['offline stop selfDisable enable enable', 'well'],
+  ['offline enable', 'well'],
+  ['stop selfDisable online', 'well'],
+  ['stop selfDisable online disable', 'off'],
   ['weigh zero', 'off'],
   ['weigh zero weigh', 'well'],
   ['east nacos endEast end', 'well'],
@@ -98,6 +105,25 @@ test.for([
   const isListed = state === 'well' || state === 'draining' || instance?.weight === 0
   expect(listed.includes('127.0.0.1')).toBe(isListed)
 })
+
+test('a stop hook that repeats the registered weight keeps an override of it', async () => {
+  await using fixture = new HttpFixture()
+  expect(await play(fixture, 'start weigh hook')).toMatchObject({ state: 'off', weight: 2 })
+  expect(await play(fixture, 'stop start')).toMatchObject({ state: 'well', weight: 2 })
+})
+
+test.for(['a/24', 'http://a', 'fe80::1%2F'])(
+  'the host %s can be drained and undrained',
+  async (ip) => {
+    await using fixture = new HttpFixture()
+    const query = new URLSearchParams({ ip, allowEmpty: 'true' }).toString()
+    const listRules = async () => JSON.parse(await fixture.text('GET /cairn/v1/rules')).rules
+    await fixture.text(`POST /cairn/v1/hosts/drain?${query}`)
+    expect(await listRules()).toMatchObject([{ ip }])
+    await fixture.text(`DELETE /cairn/v1/hosts/drain?${query}`)
+    expect(await listRules()).toEqual([])
+  },
+)
 
 test('a kept drain has no expiry on the running instance, and spares other overrides', async () => {
   await using fixture = new HttpFixture()

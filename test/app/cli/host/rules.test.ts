@@ -113,6 +113,15 @@ test.each(['web', 'web.nacos'])('an undrain of %s needs no instance', async (nam
   expect(await cairn(operator, undrain)).toMatchObject({ code: 4 })
 })
 
+test.for(['10.0.0.0/24', 'http://web', '10.0.0.1:80', 'web1,web2'])(
+  'host drain refuses %s',
+  async (host) => {
+    const result = await cairn(operator, `host drain ${host} --allow-empty`)
+    expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('is not a host') })
+    expect((await cairn(operator, 'host rules')).stdout).toBe('')
+  },
+)
+
 test('host rules lists each rule with a command that ends it', async () => {
   await cairn(operator, 'host drain 10.0.0.9 --allow-empty --owner repair')
   await cairn(anonymous, 'instance drain web 10.0.0.1:80')

@@ -62,7 +62,7 @@ const COMMAND_LINES = `
   completion names SERVICE; server --check-config
   why web; callers web; history; history web; export; primary postgres
   service list; service show web; service show mysql; service show postgres; service show redis
-  service show legacy; instance list web; host list; host show 127.0.0.1
+  service show legacy; instance list web; host list; host show 127.0.0.1; host rules
   config list; config show app; config get app; config history app; config diff app plain.txt
   config export OUT; config gray show app; namespace list; namespace show public
   user list; user show victim; role list; role show admin; key list; auth status; auth log

@@ -33,7 +33,7 @@ export interface Drain {
   readonly coversNacos: boolean
   /** The registrations that a drain with `keep=false` covers. Other drains cover all. */
   readonly onlyIds?: readonly number[] | undefined
-  /** The places that have had an instance under this drain. */
+  /** The places that had an instance when this drain was made or repeated. */
   readonly remembered: readonly Place[]
 }
 
@@ -95,7 +95,6 @@ export class Model {
 
   start(place: Place, isEnabled: boolean): void {
     this.registrations.set(place, { id: ++this.#lastId, isEnabled, hasStopHookRun: false })
-    this.#remember()
   }
 
   stop(place: Place): void {
@@ -107,23 +106,32 @@ export class Model {
     if (registration) this.registrations.set(place, { ...registration, hasStopHookRun })
   }
 
-  /** An operator's deletion ends the rules of each subject that it leaves without an instance. */
+  /**
+   * An operator's deletion ends the rules of each subject that it leaves without an instance,
+   * unless the subject is a host that got the instance only after its drains.
+   */
   delete(place: Place): void {
+    const retiresHost = this.drains.some(
+      ({ subject, remembered }) => subject === place.ip && remembered.includes(place),
+    )
     this.stop(place)
     this.reset(place)
     this.undrain(place)
     this.drains = this.drains.map((drain) => {
       return { ...drain, remembered: drain.remembered.filter((it) => it !== place) }
     })
-    if (!this.placesOf(place.ip).some((it) => this.isKnown(it))) this.undrain(place.ip)
+    if (retiresHost && !this.placesOf(place.ip).some((it) => this.isKnown(it)))
+      this.undrain(place.ip)
   }
 
   /** An owner has one drain of a subject, so this replaces an earlier one. */
   drain(drain: Omit<Drain, 'remembered'>): void {
-    const remembered = this.drainOf(drain.subject, drain.owner)?.remembered ?? []
-    this.undrain(drain.subject, drain.owner)
+    const { subject, owner } = drain
+    const earlier = this.drains.find((it) => it.subject === subject && it.owner === owner)
+    const present = this.placesOf(subject).filter((it) => this.registrations.has(it))
+    const remembered = [...new Set([...(earlier?.remembered ?? []), ...present])]
+    this.undrain(subject, owner)
     this.drains = [...this.drains, { ...drain, remembered }]
-    this.#remember()
   }
 
   /** Ends the drain of one owner, or without `owner` those of all. */
@@ -157,7 +165,6 @@ export class Model {
     this.routings = new Map(backup.routings)
     this.drains = backup.drains
     this.overrides = backup.overrides
-    this.#remember()
   }
 
   placesOf(subject: Drain['subject']): readonly Place[] {
@@ -235,13 +242,6 @@ export class Model {
   #covers({ subject, onlyIds }: Drain, place: Place): boolean {
     if (subject !== place && subject !== place.ip) return false
     return onlyIds?.includes(this.registrations.get(place)?.id ?? 0) ?? true
-  }
-
-  #remember(): void {
-    this.drains = this.drains.map((drain) => {
-      const present = this.placesOf(drain.subject).filter((it) => this.registrations.has(it))
-      return { ...drain, remembered: [...new Set([...drain.remembered, ...present])] }
-    })
   }
 }
 

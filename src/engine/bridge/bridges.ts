@@ -338,10 +338,14 @@ export class Bridges implements Disposable {
     return changes.length >= REMOVED_MAX
   }
 
-  /** Exported instances carry their roles, so new roles or routes count as a change of them. */
+  /**
+   * New roles or routes change which instances are exported. A bridge forgets a service while it
+   * has nothing to export, so this concerns every service with instances.
+   */
   #onRouteChange(ref: ServiceRef): void {
+    const count = findService(this.#deps.registry.snapshot, ref)?.instances.size ?? 0
     for (const { bridge } of this.#sections.values()) {
-      if (bridge?.find(ref) !== undefined) bridge.onLocalChange(ref, true, true)
+      if (count > 0 || bridge?.find(ref) !== undefined) bridge?.onLocalChange(ref, true, true)
     }
   }
 

@@ -56,3 +56,10 @@ test('the next step of a route is exported once the first is drained from DNS', 
   })
   expect(await route(rules)).toBe('1*1')
 })
+
+test('a service whose routing has long left nothing to export is exported again', async () => {
+  const { route } = await exportCanary()
+  for (let round = 0; round < 10; round++)
+    expect(await route({ 'dns.route': 'version=v3' })).toBe('')
+  expect(await route({})).toBe('1*1 2*1')
+})

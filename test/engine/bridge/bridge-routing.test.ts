@@ -58,8 +58,15 @@ test('the next step of a route is exported once the first is drained from DNS', 
 })
 
 test('a service whose routing has long left nothing to export is exported again', async () => {
-  const { route } = await exportCanary()
-  for (let round = 0; round < 10; round++)
-    expect(await route({ 'dns.route': 'version=v3' })).toBe('')
-  expect(await route({})).toBe('1*1 2*1')
+  const { here, there, route } = await exportCanary()
+  await here.member.naming.deregister(toWrite(ORDERS), OLD.key)
+  expect(await route({ 'dns.split': 'version=v2:0' })).toBe('')
+  // The bridge forgets idle services when the remote list of services changes.
+  for (const name of ['a', 'b'])
+    await there.member.naming.register(
+      toWrite({ ...ORDERS, name: name as typeof ORDERS.name }),
+      OLD,
+    )
+  await pass(here, 600 * SECOND)
+  expect(await route({})).toBe('2*1')
 })

@@ -6,6 +6,8 @@
 import { CairnError } from '../../kernel/errors.ts'
 import { isObject } from '../../kernel/json.ts'
 import type { Instance } from '../registry/instance.ts'
+import { keepOverride } from '../registry/override.ts'
+import { withoutRules } from '../registry/rules/apply-rules.ts'
 import { encodeInstanceRecord, readInstanceRecord } from '../registry/storage-format.ts'
 
 /** The timestamp at which each decision was last made or ended. `all` is a lower bound for each. */
@@ -22,9 +24,15 @@ export function outranking(versions: DecisionVersions | undefined, at: number): 
   return { all: Math.max(at, highestVersion(versions) + 1) }
 }
 
-/** Returns the value of a peer's record, with the decisions of this member's copy. */
-export function withDecisionsOf(value: string, { key, former, drain }: Instance): string {
-  return encodeInstanceRecord({ ...readInstanceRecord(key, value), former, drain })
+/**
+ * Returns the value of a peer's record, with the decisions of this member's copy. If the record has
+ * an update of its own, that stays, because it may be a stop hook.
+ */
+export function withDecisionsOf(value: string, local: Instance): string {
+  const { key, former, drain } = local
+  const sent = readInstanceRecord(key, value)
+  const updated = sent.override === undefined ? keepOverride(withoutRules(local), sent) : sent
+  return encodeInstanceRecord({ ...updated, former, drain })
 }
 
 export function encodeVersions(versions: DecisionVersions | undefined): string {

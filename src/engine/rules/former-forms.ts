@@ -72,6 +72,7 @@ import { CHANGES_PER_WRITE_MAX, type EntryChange } from '../../core/store/write.
 import { canonicalHost } from '../../kernel/address.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
+import { sha256 } from '../../kernel/hash.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { FeatureGate } from '../cluster/feature-gate.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
@@ -83,6 +84,7 @@ import { reasonOfRules, type RuleBook } from './rule-book.ts'
 const RULES_LEVEL = 10
 const CONVERT_MS = millis(1_000)
 const REVISION_TOPIC = 'applied-revision'
+const FORMS_TOPIC = 'former-forms'
 const PEER_TRIES = 10
 const PEER_POLL_MS = millis(50)
 const RECORDS_PER_WRITE = CHANGES_PER_WRITE_MAX / 2
@@ -142,6 +144,7 @@ export class FormerForms implements Disposable {
     distro: { onPeerLoad: (() => void) | undefined },
   ): void {
     this.#queries = queries
+    queries.handle(FORMS_TOPIC, () => this.#digest())
     distro.onPeerLoad = () => this.#sendCopies()
     queries.handle(REVISION_TOPIC, () => `${this.#deps.durable.appliedRevision}`)
   }
@@ -298,12 +301,24 @@ export class FormerForms implements Disposable {
     return false
   }
 
+  /** Returns a text that is equal on members whose subjects have old forms of the same effects. */
+  #digest(): string {
+    const forms = this.listSubjects().flatMap((subject) =>
+      this.read(subject).map(({ effect }) => `${rulesKey(subject)} ${effect}`),
+    )
+    return sha256([...new Set(forms)].toSorted().join('\n')).toHex()
+  }
+
   async #convertAll(): Promise<void> {
     const { registry, isReady } = this.#deps
     if (this.#isConverting || registry.load.isLoading || !isReady() || this.hasOlderMember) return
     this.#isConverting = true
     try {
-      await this.convert(this.listSubjects(), 'upgrade')
+      // A peer may have ended a drain that this member still has, until Distro has merged the two.
+      const replies = await this.#queries?.query(FORMS_TOPIC, '')
+      const own = replies && this.#digest()
+      if (replies?.answers.every((answer) => answer === own) !== false)
+        await this.convert(this.listSubjects(), 'upgrade')
     } catch (error) {
       // Without a quorum, the next interval retries.
       if (!(error instanceof CairnError)) throw error

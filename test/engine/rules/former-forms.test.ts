@@ -209,6 +209,16 @@ test('a later registration on a member that has missed a drain does not end that
   member[Symbol.dispose]()
 })
 
+test('old forms are not converted while a peer has other ones', async () => {
+  const { member, answer, upgrade } = await startMixed()
+  await drain(member, WEB, BEATING.key, { coversNacos: true })
+  answer('former-forms', 'another digest')
+  for (let round = 0; round < 3; round++) await upgrade()
+  expect(await listStored(member, 'decision/')).toEqual([])
+  expect(member.registry.find(WEB, BEATING.key)?.enabled).toBe(false)
+  member[Symbol.dispose]()
+})
+
 test('an old form is removed only once every peer that replies has its rule', async () => {
   const { member, answer, upgrade } = await startMixed()
   await drain(member, WEB, BEATING.key, { coversNacos: true })

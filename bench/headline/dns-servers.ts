@@ -8,7 +8,7 @@ import { plainZone, writeLocalData, writeZone, zonesOf } from '../dns/zones.ts'
 import { populate } from '../http/populate.ts'
 import { CLIENT_CORE, findFreePort } from '../process.ts'
 import { CAIRN, showProgress, type Comparison, type Contender } from './comparison.ts'
-import { addRules, startBuild, startProgram, type StartedCairn } from './servers.ts'
+import { addRules, startBuild, startProgram } from './servers.ts'
 
 interface DnsServer extends Contender {
   readonly dnsPort: number
@@ -50,9 +50,7 @@ export async function startDnsServers(
     showProgress(`${server.name} serves DNS`)
   }
   for (const [name, command] of builds) {
-    const cairn = await startCairn(name, command, site)
-    if (name === CAIRN) await addRules(cairn.httpPort, comparison.options.rules)
-    await add(cairn)
+    await add(await startCairn(name, command, site, name === CAIRN ? comparison.options.rules : 0))
     await add(await startCairnWithFiles(name, command, site), true, true)
   }
   if (comparison.findPeer('Knot DNS', 'knotd')) {
@@ -76,13 +74,20 @@ function startUpstream(command: string, folder: string): Promise<DnsServer> {
   return startBuild('upstream', command, { folder, zones, core: CLIENT_CORE })
 }
 
-async function startCairn(name: string, command: string, site: DnsSite): Promise<StartedCairn> {
+async function startCairn(
+  name: string,
+  command: string,
+  site: DnsSite,
+  rules: number,
+): Promise<DnsServer> {
   const cairn = await startBuild(name, command, {
     folder: site.folder,
     zones: { [`${STATIC_ZONE}.zone`]: writeZone(plainZone(STATIC_ZONE, site.names)) },
     // The addresses of the instances do not exist, or belong to others.
     flags: ['--health.checks=false', `--dns.forward=127.0.0.1:${site.upstreamPort}`],
   })
+  // A host's drain searches all instances, so the rules come first.
+  await addRules(cairn.httpPort, rules)
   await populate(cairn.httpPort, { services: site.names, instances: 'persistent' })
   return cairn
 }

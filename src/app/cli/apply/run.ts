@@ -11,7 +11,8 @@ import { Release } from './release.ts'
 import { formatReport } from './report.ts'
 import { FileErrors, readTargets, reportErrors, type Target } from './targets.ts'
 import type { ApplyArgs } from './usage.ts'
-import { waitUntilStoppable, waitUntilUp } from './wait.ts'
+import { waitUntilStoppable } from './wait-until-stoppable.ts'
+import { waitUntilUp } from './wait-until-up.ts'
 
 /** Runs `cairn apply` and returns the exit code. */
 export async function runApply(

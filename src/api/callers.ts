@@ -78,3 +78,35 @@ export interface ProxiesResponse {
   /** The members that did not reply. */
   readonly silentMembers: readonly string[]
 }
+
+/** A service, or with `ip` and `port` one of its addresses. Neither needs to exist any more. */
+export interface FreeSubjectJson {
+  readonly namespaceId?: string | undefined
+  readonly groupName?: string | undefined
+  readonly serviceName: string
+  readonly ip?: string | undefined
+  readonly port?: number | string | undefined
+}
+
+/** When an address of a service may be stopped. */
+export interface FreeTimeJson {
+  readonly namespace: string
+  readonly service: string
+  readonly ip: string
+  readonly port: number
+  /** Milliseconds until `freeAt`, or 0. The time can still grow, so ask again when it is up. */
+  readonly freeInMs: number
+  readonly freeAt: string
+  /** Who is the last to let go. `last_instance` is a proxy that keeps a name's last instance. */
+  readonly waitsFor: 'caches' | 'proxies' | 'callers' | 'last_instance'
+  /** True if the address is in traffic. It is then not free, whatever the time. */
+  readonly isServed: boolean
+  /** The bridges whose other registry still offers the address. It is not free while any does. */
+  readonly offeredBy: readonly string[]
+}
+
+export interface FreeTimesResponse {
+  readonly instances: readonly FreeTimeJson[]
+  /** The members that did not reply, and may still return the instances. */
+  readonly silentMembers: readonly string[]
+}

@@ -53,6 +53,7 @@ export interface ApiResponses {
   'GET /service/clients': services.ServiceClientsResponse
   'GET /service/callers': callers.CallersResponse
   'GET /service/proxies': callers.ProxiesResponse
+  'POST /instances/free': callers.FreeTimesResponse
   'GET /record/callers': callers.CallersResponse
   'GET /host/lookups': callers.LookupsResponse
   'DELETE /callers': callers.CallersResetResponse

@@ -166,7 +166,7 @@ export interface InstanceJson {
   readonly removedAt: string | null
   /**
    * The drain in progress, or null. New DNS answers omit the instance from the time `outAt`. At
-   * `clearAt`, cached answers have expired and the instance can be stopped safely.
+   * `clearAt`, cached answers have expired. POST `instances/free` tells when it may be stopped.
    */
   readonly drain: {
     readonly by: string

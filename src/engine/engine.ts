@@ -68,6 +68,8 @@ import { FormerForms } from './rules/former-forms.ts'
 import { InstanceDrains } from './rules/instance-drains.ts'
 import { RuleBook } from './rules/rule-book.ts'
 import { RuleEnds } from './rules/rule-ends.ts'
+import { DepartureLog } from './callers/departure-log.ts'
+import { FreeTimes } from './callers/free-times.ts'
 import { Rules } from './rules/rules.ts'
 
 export interface EngineSettings extends QuerySettings, AuthSettings {
@@ -125,6 +127,7 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly serviceNames: FuzzyWatches<ReadServices>
   readonly configNames: FuzzyWatches<ReadConfigs>
   readonly drains: DrainSchedule
+  readonly freeTimes: FreeTimes
   readonly listClock: ListClock
   /** The setting `dns.fail_open`, which routed instance lists follow. */
   readonly failOpen: boolean
@@ -150,6 +153,7 @@ export function createEngine(
   stalls: StallDetector = new StallDetector(ports.clock),
 ): Engine {
   const { clock, rng, telemetry, expiryClock = { now: () => clock.wall() } } = ports
+  const { answers = DEFAULT_POLICY, failOpen = true } = settings
 
   // State and storage
   const registry = new Registry(ports.zones)
@@ -193,7 +197,7 @@ export function createEngine(
     },
     settings.health,
   )
-  const drains = new DrainSchedule(ports, registry, settings.answers ?? DEFAULT_POLICY)
+  const drains = new DrainSchedule(ports, registry, answers)
 
   // Rules
   const isReady = (): boolean => distroOf()?.isReady !== false
@@ -366,6 +370,15 @@ export function createEngine(
     },
     settings,
   )
+  const answerDeps = { ...ports, registry, answers, failOpen }
+  const departures = new DepartureLog({ ...answerDeps, subscriptions, drains })
+  const freeTimes = new FreeTimes({
+    ...answerDeps,
+    log: departures,
+    lookups: queries.nameUses.cluster,
+    bridges,
+    membership: cluster?.membership,
+  })
   const metadataEdits = new MetadataEdits(naming, overrides)
   const iterator = new BackgroundIterator(clock)
   const serviceNames = watchServiceNames(registry, deliveries, iterator)
@@ -378,10 +391,12 @@ export function createEngine(
       queries.nameStatuses.restore(page)
       queries.deletedNames.restore(page)
       queries.notifier?.restore(page)
+      departures.restore(page)
     }
     await restoreInstances({ ...ports, registry, distro, onPage })
     const { graceMs } = registry.load
     registry.load.finish(registry.snapshot)
+    departures.start()
     await distro?.start()
     // A member whose peers have kept counting takes their word on who lives.
     if (distro?.countsFrom !== -Infinity) health.hearings.restartAt(clock.now() + graceMs)
@@ -403,6 +418,7 @@ export function createEngine(
       cluster?.handover,
       featureGate,
       drains,
+      departures,
       book,
       former,
       ruleEnds,
@@ -489,8 +505,9 @@ export function createEngine(
     serviceNames,
     configNames,
     drains,
+    freeTimes,
     listClock: new ListClock(ports),
-    failOpen: settings.failOpen ?? true,
+    failOpen,
     counts,
     cluster,
     featureGate,

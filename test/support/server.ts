@@ -58,6 +58,8 @@ export class TestServer implements AsyncDisposable {
       '--dns.warm-up=0s',
       '--health.checks=false',
       '--access.allow-unauthenticated',
+      // Only the tests of the wait need a grace. A build of an older release lacks the setting.
+      ...((options.command ?? options.main) === undefined ? ['--dns.grace=0s'] : []),
       // A backup would run ten seconds into a test, and in any test at 03:17.
       ...(options.makesBackups === true ? [] : ['--backup.time=off']),
     ]

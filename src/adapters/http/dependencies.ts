@@ -166,6 +166,7 @@ type UseCase =
   | 'guardedChanges'
   | 'overrides'
   | 'drains'
+  | 'freeTimes'
   | 'rules'
   | 'instanceDrains'
   | 'hostDrains'

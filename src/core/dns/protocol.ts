@@ -134,7 +134,19 @@ export const RCODE = {
 } as const
 
 /** EDNS option codes. */
-export const OPTION = { NSID: 3, ECS: 8, COOKIE: 10, KEEPALIVE: 11, PADDING: 12, EDE: 15 } as const
+export const OPTION = {
+  NSID: 3,
+  ECS: 8,
+  COOKIE: 10,
+  KEEPALIVE: 11,
+  PADDING: 12,
+  EDE: 15,
+  /**
+   * From the range for local use (RFC 6891 §9), and without data. `cairn service watch` adds it to
+   * its address queries, so that they count as a proxy's lookups, and cause no grace.
+   */
+  PROXY: 65_401,
+} as const
 
 /** Extended DNS Error codes (RFC 8914). SERVFAIL responses are sent without one. */
 export const EDE = {

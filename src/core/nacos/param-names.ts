@@ -190,6 +190,7 @@ type CheckParam =
   | 'keep'
   | 'keepScope'
   | 'allowEmpty'
+  | 'anyCause'
   | 'ifReady'
   | 'heardWithinMs'
 
@@ -295,6 +296,7 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   keep: SHORT,
   keepScope: SHORT,
   allowEmpty: SHORT,
+  anyCause: SHORT,
   ifReady: SHORT,
   heardWithinMs: SHORT,
   owner: 128,

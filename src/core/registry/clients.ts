@@ -18,6 +18,11 @@ export interface NamingClient {
   readonly reportedIp?: string | undefined
 }
 
+/** Returns true for Nacos' Java client, on top of which Spring Cloud caches the instances. */
+export function isJavaClient({ agent }: NamingClient): boolean {
+  return agent.startsWith('Nacos-Java-Client')
+}
+
 /** Returns true for the entry that lists the consumers of a Dubbo interface. Nothing calls it. */
 export function isDubboConsumers({ name }: { readonly name: string }): boolean {
   return name.startsWith('consumers:')

@@ -42,7 +42,7 @@ export const BOOLEAN: ValueType<boolean> = {
 }
 
 /** In seconds. */
-const TTL: ValueType<number> = {
+const SECONDS: ValueType<number> = {
   form: 'scalar',
   expected: 'a duration from 0s to 1h',
   example: '5s',
@@ -87,6 +87,7 @@ const SPLIT: ValueType<never> = {
 
 type PolicyKeys = {
   readonly ttl: PolicyKey<number>
+  readonly grace: PolicyKey<number>
   readonly answers: PolicyKey<number>
   readonly locality: PolicyKey<LocalityMode>
   readonly fail_open: PolicyKey<boolean>
@@ -99,7 +100,12 @@ type PolicyKeys = {
 
 /** The policy keys, by their names in service files and in `cairn service set`. */
 export const POLICY_KEYS: PolicyKeys = {
-  ttl: row('dns.ttl', TTL, 'TTL of the DNS records'),
+  ttl: row('dns.ttl', SECONDS, 'TTL of the DNS records'),
+  grace: {
+    ...row('dns.grace', SECONDS, 'how long callers may keep an address, for --wait'),
+    example: '60s',
+    since: 10,
+  },
   answers: row('dns.answers', COUNT, 'maximum number of instances in an answer'),
   locality: row('dns.locality', LOCALITY, 'preference for instances near the client'),
   fail_open: row('dns.fail_open', BOOLEAN, 'return unhealthy instances if none is healthy'),

@@ -15,7 +15,6 @@ import { formatSelector, type Route } from '../registry/routing.ts'
 import type { RegistryService } from '../registry/state.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { applySplit, partOf } from '../routing/route-plan.ts'
-import { hasDrain } from '../routing/instance-status.ts'
 import { trafficOf } from '../routing/traffic.ts'
 
 /** Two equal shares can differ by this much, because they are sums of floating-point numbers. */
@@ -199,25 +198,6 @@ function findFailOpenKeys(service: RegistryService, label: NameLabel): ReadonlyS
   const route = routeOf(service, label)
   const chosen = route === undefined ? [] : trafficOf(service, route, true).chosen
   return new Set(chosen.map(({ key }) => key))
-}
-
-/**
- * Returns the instances that one of a service's names returned before a change, and does not return
- * after it. An instance whose drain has begun counts too, although DNS returns it a little longer.
- */
-export function findLostKeys(
-  before: RegistryService,
-  after: RegistryService,
-): ReadonlySet<InstanceKey> {
-  const lost = new Set<InstanceKey>()
-  for (const label of [undefined, ...serviceRoutingOf(before).names.keys()]) {
-    const kept = findFailOpenKeys(after, label)
-    for (const key of findFailOpenKeys(before, label)) {
-      const instance = kept.has(key) ? after.instances.get(key) : undefined
-      if (instance === undefined || hasDrain(instance)) lost.add(key)
-    }
-  }
-  return lost
 }
 
 /** Plans an answer as DNS does. It never fails open, because only working instances have shares. */

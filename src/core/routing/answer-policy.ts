@@ -20,6 +20,8 @@ export interface AnswerPolicy {
    */
   readonly answers: number
   readonly locality?: LocalityMode
+  /** How long direct callers may keep an address. Absent for `DEFAULT_GRACE_MS`. */
+  readonly graceMs?: number
   /** The Nacos clusters to which `dns.localities` maps clients, in lower case. */
   readonly sites?: ReadonlySet<string>
   /** By namespace ID. A server updates this map when its settings come to mean other namespaces. */
@@ -80,3 +82,12 @@ export function configuredLocality(service: PolicySubject, policy: AnswerPolicy)
 
 /** The time within which HAProxy, nginx and `cairn service watch` follow a change in DNS. */
 export const PROXY_DELAY_MS = 5_000
+
+/** Spring Cloud keeps a list for 35 s. The JVM keeps an address for 30 s, as HAProxy does a last one. */
+export const DEFAULT_GRACE_MS = 35_000
+
+/** Returns how long a service's callers may keep an address. Falls back to the server's setting. */
+export function configuredGraceMs({ settings }: PolicySubject, policy: AnswerPolicy): number {
+  const seconds = readPolicy(settings.metadata, POLICY_KEYS.grace)
+  return seconds === undefined ? (policy.graceMs ?? DEFAULT_GRACE_MS) : seconds * 1_000
+}

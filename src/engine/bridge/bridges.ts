@@ -1,8 +1,10 @@
+import { isDisabled } from '../../core/routing/instance-status.ts'
+import type { RemoteOffer } from '../callers/departure-reports.ts'
 import type { ConfigRef } from '../../core/config/state.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { BridgeName } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
-import { findService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
 import { errorMessage } from '../../kernel/errors.ts'
 import { millis } from '../../kernel/brand.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -220,6 +222,23 @@ export class Bridges implements Disposable {
   /** Returns true if this member runs a bridge, and the remote registry feeds it a service. */
   isFed(name: BridgeName, ref: ServiceRef): boolean {
     return this.#sections.get(name)?.bridge?.find(ref)?.hasList === true
+  }
+
+  /**
+   * Returns the addresses of a service that remote registries offer to their own clients. Every
+   * member knows the imported ones. Only a bridge's holder knows the exported ones, and those that
+   * are registered on both sides.
+   */
+  listOffered({ ref, instances }: RegistryService): readonly RemoteOffer[] {
+    const imported = (instances.hasImports ? instances.list : []).flatMap((instance) => {
+      const { ip, port, healthy, weight, copiedFrom: bridge } = instance
+      const isOffered = healthy && weight > 0 && !isDisabled(instance)
+      return bridge !== undefined && isOffered ? [{ ip, port, bridge }] : []
+    })
+    const listed = [...this.#sections].flatMap(([name, { bridge }]) =>
+      (bridge?.find(ref)?.offered ?? []).map(({ ip, port }) => ({ ip, port, bridge: name })),
+    )
+    return [...imported, ...listed]
   }
 
   /** Returns true if the remote registry does not currently confirm an imported instance. */

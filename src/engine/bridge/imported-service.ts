@@ -197,6 +197,11 @@ export class ImportedService {
     return this.#remoteList !== undefined && isListStale(this.#remoteList, counted)
   }
 
+  /** The instances that the remote registry's clients get, as far as this bridge knows. */
+  get offered(): readonly RemoteInstance[] {
+    return this.#remoteList?.filter((one) => isOnline(one) && one.healthy && one.weight > 0) ?? []
+  }
+
   /** Whether the service has a list that the remote registry is believed to keep current. */
   get hasList(): boolean {
     return this.#remoteList !== undefined

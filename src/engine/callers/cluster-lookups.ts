@@ -3,6 +3,7 @@ import { lowWordOf, type NameId } from '../../core/dns/table/name-id.ts'
 import type { MemberObservation, Observation } from '../../core/dns/callers/name-use.ts'
 import { itemsOf, parseNameRow, parseObservation } from '../../core/dns/callers/caller-format.ts'
 import { CLIENT_SECONDS, type NameRow } from '../../core/dns/callers/caller-table.ts'
+import type { ServiceRef } from '../../core/registry/state.ts'
 import { millis } from '../../kernel/brand.ts'
 import { parseIpBytes } from '../../kernel/ip.ts'
 import { parseRecordJson, type JsonObject } from '../../kernel/json.ts'
@@ -10,11 +11,18 @@ import type { ClusterQueries } from '../cluster/cluster-queries.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import { mapInSteps, runSliced } from '../time/run-sliced.ts'
+import {
+  encodeServiceKeys,
+  parseDepartureReport,
+  parseServiceKeys,
+  type DepartureReport,
+} from './departure-reports.ts'
 
 const TOPIC = 'name-usage'
 const TIMEOUT_MS = millis(2_000)
 /** These limits keep each reply far below the size of a peer message. */
 const IDS_PER_REQUEST = 2_000
+const SERVICES_PER_REQUEST = 250
 const ROWS_PER_REQUEST = 10_000
 const CLIENTS_PER_REPLY = 40_000
 
@@ -37,6 +45,17 @@ type LookupsRequest =
    * takes it for `names`, and gives the time of any lookup, which is never earlier.
    */
   | { readonly kind: 'srv'; readonly ids: readonly NameId[]; readonly from: number }
+  /**
+   * The departures of some services. A member of 0.12.0 takes this kind for `names`, and gives the
+   * last lookups of `ids` and its subscribed services instead.
+   */
+  | {
+      readonly kind: 'departures'
+      readonly services: readonly string[]
+      readonly ids: readonly NameId[]
+      readonly from: number
+      readonly page: 0 | undefined
+    }
   | { readonly kind: 'forget' }
 
 interface LookupsReply extends MemberObservation {
@@ -45,6 +64,7 @@ interface LookupsReply extends MemberObservation {
   readonly hasMore: boolean
   /** In page 0, the `serviceId` of each service that has a subscriber. */
   readonly subscribed: readonly string[]
+  readonly report?: DepartureReport | undefined
 }
 
 export interface CollectedLookups {
@@ -52,6 +72,8 @@ export interface CollectedLookups {
   readonly rows: ReadonlyMap<NameId, readonly NameRow[]>
   readonly subscribed: ReadonlySet<string>
   readonly observation: Observation
+  /** After `readDepartures`, one report for each member and page. */
+  readonly reports: readonly DepartureReport[]
 }
 
 export interface ClusterLookupsDeps extends Pick<EnginePorts, 'callers' | 'clock'> {
@@ -61,6 +83,8 @@ export interface ClusterLookupsDeps extends Pick<EnginePorts, 'callers' | 'clock
 
 /** Collects rows from the lookup tables of all members. */
 export class ClusterLookups {
+  /** Gives this member's part of `readDepartures`. `FreeTimes` sets it. */
+  reportDepartures: ((refs: readonly ServiceRef[]) => Promise<DepartureReport>) | undefined
   readonly #deps: ClusterLookupsDeps
 
   constructor(deps: ClusterLookupsDeps) {
@@ -84,6 +108,23 @@ export class ClusterLookups {
 
   readSrvTimes(ids: readonly NameId[]): Promise<CollectedLookups> {
     return this.#collect(1, () => ({ kind: 'srv', ids, from: Number.MAX_SAFE_INTEGER }))
+  }
+
+  /** The `rows` and `subscribed` of the result come only from members that give no report. */
+  readDepartures(
+    refs: readonly ServiceRef[],
+    listIds: (ref: ServiceRef) => readonly NameId[],
+  ): Promise<CollectedLookups> {
+    return this.#collect(Math.ceil(refs.length / SERVICES_PER_REQUEST), (page) => {
+      const part = refs.slice(page * SERVICES_PER_REQUEST, (page + 1) * SERVICES_PER_REQUEST)
+      return {
+        kind: 'departures',
+        services: encodeServiceKeys(part),
+        ids: part.flatMap(listIds),
+        from: Number.MAX_SAFE_INTEGER,
+        page: page === 0 ? 0 : undefined,
+      }
+    })
   }
 
   scan(address?: string): Promise<CollectedLookups> {
@@ -114,7 +155,7 @@ export class ClusterLookups {
         this.#answer(request),
       ])
       silent.push(...(remote?.silent ?? []))
-      replies = [own, ...(remote?.answers.map(parseReply) ?? [])]
+      replies = [own, ...(remote?.answers.map((text) => parseReply(text, clock.now())) ?? [])]
       // A member may load its saved rows between two pages, so every page limits the observation.
       observed.push(...replies)
       for (const reply of replies) {
@@ -126,10 +167,12 @@ export class ClusterLookups {
       rows,
       subscribed,
       observation: { ...intersect(observed, clock.wall()), silent },
+      reports: observed.flatMap(({ report }) => report ?? []),
     }
   }
 
-  async #answer({ kind, ids, from, page, address }: JsonObject): Promise<LookupsReply> {
+  async #answer(request: JsonObject): Promise<LookupsReply> {
+    const { kind, ids, from, page, address, services } = request
     const { callers, clock, queries, subscriptions } = this.#deps
     if (kind === 'forget') await callers?.forgetClients()
     // Observe first: the saved rows are in the table before the observation includes their time.
@@ -137,6 +180,17 @@ export class ClusterLookups {
       since: clock.wall(),
       gaps: [],
       clientsSince: undefined,
+    }
+    if (kind === 'departures') {
+      const report = await this.reportDepartures?.(parseServiceKeys(services))
+      return {
+        ...observed,
+        member: queries?.self,
+        rows: [],
+        hasMore: false,
+        subscribed: [],
+        report,
+      }
     }
     const start = Number(page) * ROWS_PER_REQUEST
     const steps =
@@ -207,14 +261,16 @@ function intersect(replies: readonly LookupsReply[], now: number): MemberObserva
   }
 }
 
-function parseReply(text: string): LookupsReply {
+/** A report is dated `now`, which is after it was made. Its times can thus be late, but not early. */
+function parseReply(text: string, now: number): LookupsReply {
   const json = parseRecordJson(text)
-  const { member, rows, hasMore, subscribed } = json
+  const { member, rows, hasMore, subscribed, report } = json
   return {
     ...parseObservation(json),
     member: String(member),
     rows: itemsOf(rows).map(parseNameRow),
     hasMore: hasMore === true,
     subscribed: itemsOf(subscribed).map(String),
+    report: report === undefined ? undefined : parseDepartureReport(report, now),
   }
 }

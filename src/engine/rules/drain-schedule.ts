@@ -1,18 +1,11 @@
 import { millis, type Millis } from '../../kernel/brand.ts'
-import {
-  DRAINING_TTL,
-  longestTtl,
-  PROXY_DELAY_MS,
-  type AnswerPolicy,
-} from '../../core/routing/answer-policy.ts'
-import { findLostKeys } from '../../core/releases/traffic-shift.ts'
+import { DRAINING_TTL, longestTtl, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 import type { AppliedChange } from '../../core/registry/changes.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
 import { withInstanceFields, type Drain } from '../../core/registry/instance.ts'
 import {
   serviceId,
   DEFAULT_SETTINGS,
-  emptyService,
   findService,
   type RegistryService,
   type ServiceRef,
@@ -38,8 +31,6 @@ const TTL_MAX_MS = 3_600_000
  * Maximum number of services whose recent TTL reduction is remembered. The oldest entry is evicted.
  */
 const LOWERED_MAX = 10_000
-/** Maximum number of services whose last change is remembered. The oldest entry is evicted. */
-const CHANGED_MAX = 10_000
 
 /**
  * Removes (drains) instances from DNS answers on a predictable schedule. First the service's TTL is
@@ -57,8 +48,6 @@ export class DrainSchedule implements Disposable {
    * cached.
    */
   readonly #loweredTtls = new Map<string, { readonly since: Millis; readonly until: Millis }>()
-  /** For each service, when DNS caches have let go of all that `recordChange` saw it lose. */
-  readonly #clearTimes = new Map<string, number>()
 
   constructor(ports: EnginePorts, registry: Registry, policy: AnswerPolicy) {
     this.#ports = ports
@@ -84,42 +73,11 @@ export class DrainSchedule implements Disposable {
   }
 
   /**
-   * Returns the time until DNS caches have let go of the instances that a change, made just now,
-   * has taken out of a service's answers. Returns undefined if it has taken none out. Remembers
-   * the time for `clearInMsOfLastChange`.
+   * Returns how long resolvers may cache the answers that a service has given in this version,
+   * which a change may just have replaced.
    */
-  recordChange(before: RegistryService): number | undefined {
-    const after = findService(this.#registry.snapshot, before.ref) ?? emptyService(before.ref)
-    const lostKeys = findLostKeys(before, after)
-    if (lostKeys.size === 0) return undefined
-    const ttlMs = Math.max(longestTtl(before, this.#policy) * 1_000, this.#cachedMs(before.ref))
-    const wall = this.#ports.clock.wall()
-    let clearInMs = ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
-    for (const key of lostKeys)
-      clearInMs = Math.max(clearInMs, (after.instances.get(key)?.drain?.clearAt ?? 0) - wall)
-    this.#rememberClearTime(serviceId(before.ref), this.#ports.clock.now() + clearInMs)
-    return Math.ceil(clearInMs)
-  }
-
-  /**
-   * Returns what is left of the time that `recordChange` returned on this member, so that a client
-   * can resume an interrupted wait. The result is 0 while only proxies may have the instances, and
-   * undefined after that.
-   */
-  clearInMsOfLastChange(ref: ServiceRef): number | undefined {
-    const leftMs = (this.#clearTimes.get(serviceId(ref)) ?? -Infinity) - this.#ports.clock.now()
-    return leftMs > -PROXY_DELAY_MS ? Math.max(0, Math.ceil(leftMs)) : undefined
-  }
-
-  #rememberClearTime(id: string, clearAt: number): void {
-    const latest = Math.max(clearAt, this.#clearTimes.get(id) ?? clearAt)
-    this.#clearTimes.delete(id)
-    const now = this.#ports.clock.now()
-    for (const [oldId, oldClearAt] of this.#clearTimes) {
-      if (now < oldClearAt + PROXY_DELAY_MS && this.#clearTimes.size < CHANGED_MAX) break
-      this.#clearTimes.delete(oldId)
-    }
-    this.#clearTimes.set(id, latest)
+  cachedMs(service: RegistryService): number {
+    return Math.max(longestTtl(service, this.#policy) * 1_000, this.#cachedMs(service.ref))
   }
 
   #onCommit(changes: readonly AppliedChange[]): void {
@@ -185,6 +143,11 @@ export class DrainSchedule implements Disposable {
     const after = withInstanceFields(before, { drain }, wall)
     this.#registry.commit([{ kind: 'instance_put', ref, after, reason: 'drained' }])
   }
+}
+
+/** Returns the time that an instance needs to leave all DNS caches, if it leaves without a drain. */
+export function clearsAfterMs(ttlMs: number): number {
+  return ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
 }
 
 /**

@@ -294,6 +294,7 @@ export class HttpFixture implements AsyncDisposable {
       nameUses: this.member.nameUses,
       callerQueries: this.member.callerQueries,
       drains: this.member.drains,
+      freeTimes: this.member.freeTimes,
       rules: this.member.rules,
       instanceDrains: this.member.instanceDrains,
       hostDrains: this.member.hostDrains,

@@ -8,9 +8,13 @@ import type { ServiceRef } from '../../../src/core/registry/state.ts'
 import { HttpFixture } from '../../adapters/http/fixture.ts'
 
 test('apply --wait warns of a silent member, and succeeds', async () => {
+  const instance = { service: 'web', ip: '10.0.0.1', port: 80, freeInMs: 1, offeredBy: [] }
+  let requests = 0
   await using server = createServer((_, response) => {
     response.setHeader('connection', 'close')
-    response.end(JSON.stringify({ mayHaveProxies: true, silentMembers: ['b'] }))
+    response.end(
+      JSON.stringify({ instances: requests++ === 0 ? [instance] : [], silentMembers: ['b'] }),
+    )
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   let output = ''
@@ -32,9 +36,8 @@ test('apply --wait warns of a silent member, and succeeds', async () => {
     notes: [],
     clearInMs: 0,
   }
-  // The change is so old that nothing is left to wait for.
-  const times = { appliedAt: -60_000, deadline: Infinity }
-  expect(await waitUntilStoppable([plan], times, context)).toBe(0)
+  const wait = { deadline: Infinity, pruningOwner: undefined }
+  expect(await waitUntilStoppable([plan], wait, context)).toBe(0)
   expect(output).toContain('member b did not confirm the change')
 })
 

@@ -10,6 +10,12 @@ import { stopUnit } from '../../../src/app/cli/unit/stop.ts'
 const WAITING = 'waiting for another instance that can take over\n'
 const NOT_DRAINED = 'web 127.0.0.1:80 is not drained, because no other instance can take over\n'
 
+/** Returns the fields of a response in which one instance is free after `freeInMs`. */
+function freeIn(freeInMs: number, waitsFor: string): object {
+  const instance = { service: 'web', ip: '10.0.0.2', port: 80, offeredBy: [] }
+  return { instances: [{ ...instance, freeInMs, waitsFor }] }
+}
+
 afterEach(() => {
   vi.restoreAllMocks()
   vi.unstubAllEnvs()
@@ -39,6 +45,8 @@ async function stop(
     const isDrain = url.endsWith('/instance/drain')
     const found = isDrain ? replacements[Math.min(drains++, replacements.length - 1)] : undefined
     const replacement = found === 'available' ? undefined : found
+    // Only the first question for free times finds somebody who still has an instance.
+    const isRepeated = requests.filter((path) => path === 'free').length > 1
     response.setHeader('connection', 'close')
     response.end(
       JSON.stringify({
@@ -46,8 +54,9 @@ async function stop(
         checker: 'TCP',
         drain: 'draining',
         clearInMs: 0,
-        mayHaveProxies: false,
-        ...fields,
+        instances: [],
+        silentMembers: [],
+        ...(isRepeated ? {} : fields),
       }),
     )
   })
@@ -72,15 +81,19 @@ test('a unit outwaits a host that first waits for its proxies', async () => {
   expect(await stop(replacements)).toBe(`${WAITING}web 127.0.0.1:80 is drained\n`)
 })
 
-test('a unit drains all its instances before it asks for proxies', async () => {
+test('a unit drains all its instances before it asks when they are free', async () => {
   const requests: string[] = []
   await stop(['available'], 'active', { clearInMs: 100 }, { instances: [':80', ':81'], requests })
-  expect(requests.slice(0, 3)).toEqual(['drain', 'drain', 'proxies'])
+  expect(requests.slice(0, 3)).toEqual(['drain', 'drain', 'free'])
 })
 
-test('a unit waits for proxies after an earlier drain has left the caches', async () => {
-  const output = await stop(['available'], 'active', { clearInMs: 0, mayHaveProxies: true })
-  expect(output).toContain('waiting 5 s for DNS caches and proxies')
+test.each([
+  ['callers', 'web 127.0.0.1:80 is drained\n'],
+  ['proxies', NOT_DRAINED],
+])('a unit outwaits the grace of another host that waits for %s', async (holder, result) => {
+  // The other host is back after 48 s.
+  const replacements = [...Array.from({ length: 12 }, () => 'expected'), 'available']
+  expect(await stop(replacements, 'active', freeIn(34_000, holder))).toBe(WAITING + result)
 })
 
 test('the wait ends if the other instance does not return', async () => {
@@ -94,10 +107,9 @@ test.each([
   expect(await stop([replacement], activeState)).toBe(NOT_DRAINED)
 })
 
-test.each([
-  [false, 1],
-  [true, 6],
-])('if the name has proxies: %s, a unit waits %i s', async (mayHaveProxies, seconds) => {
-  const output = await stop(['available'], 'active', { clearInMs: 100, mayHaveProxies })
-  expect(output).toContain(`waiting ${seconds} s for DNS caches and proxies`)
+test('a unit waits until the server says that its instance is free', async () => {
+  const requests: string[] = []
+  const output = await stop(['available'], 'active', freeIn(100, 'proxies'), { requests })
+  expect(output).toContain('waiting 1 s for proxies')
+  expect(requests).toEqual(['drain', 'free', 'free'])
 })

@@ -10,6 +10,7 @@ import { admin, readsService } from '../auth-actions.ts'
 import type { HttpDeps } from '../dependencies.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
 import { isoDate, isoDateOrNull, jsonReply, listReply, stringifyRows } from './json-replies.ts'
+import { freeTimesEndpoint } from './free-times.ts'
 import { parseListLimit } from './limit-param.ts'
 import { blindSpotsToJson, observationToJson } from './observation.ts'
 import { checkName, readName, readsRecords } from './records.ts'
@@ -53,7 +54,7 @@ export function callerEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
     access: admin,
     handle: async (_, grant) => jsonReply({ missedMembers: await callerQueries.reset(grant) }),
   })
-  return [ofService, proxies, ofRecord, lookupsEndpoint(deps), reset]
+  return [ofService, proxies, freeTimesEndpoint(deps), ofRecord, lookupsEndpoint(deps), reset]
 }
 
 function lookupsEndpoint(deps: HttpDeps): AnyEndpoint {

@@ -25,7 +25,6 @@ export function canaryEndpoint(deps: HttpDeps): AnyEndpoint {
     access: writesService,
     async handle({ decision, check, begin }, grant) {
       const request = begin(decision.action === 'rollback' ? 'way_out' : 'other')
-      const service = naming.find(grant)
       const result = await guardedChanges.editService(grant, request, {
         intend({ settings }) {
           if (naming.find(grant) === undefined) throw serviceNotFound()
@@ -34,8 +33,6 @@ export function canaryEndpoint(deps: HttpDeps): AnyEndpoint {
         },
         write: (own) => metadataEdits.endCanary(own, decision, (split) => check({ split })),
       })
-      // An `apply --wait` that then removes the losing version waits for the rest of this time.
-      if (service !== undefined) deps.drains.recordChange(service)
       const { before, after, owners } = result.outcome
       const outcome = { changed: before !== after, split: after, previous: before, owners }
       return jsonReply({ ...outcome, ...guardToJson(deps, grant, result) })

@@ -76,7 +76,7 @@ export async function release<W extends Action>(
   targets: readonly DefinitionTarget[],
   request: ReleaseRequest & { readonly isDryRun: boolean },
 ): Promise<ReleaseResponse> {
-  const { guardedChanges, releases, dnsBarrier } = deps
+  const { guardedChanges, releases, dnsBarrier, freeTimes } = deps
   const change = guardedChanges.ofDefinitions<W>(targets, request.isDryRun)
   const toJson = (plans: readonly DefinitionForecast[]): readonly ServicePlanJson[] => {
     const written = new Set(change.written)
@@ -87,6 +87,7 @@ export async function release<W extends Action>(
       ? { report: await releases.preview(grant, change, request) }
       : await releases.run(grant, change, request)
     if (change.written.length > 0) await dnsBarrier.whenAllPublished()
+    if (change.written.length > 0) await freeTimes.settle()
     const services = toJson(change.plans)
     const changed = services.some((service) => service.changed)
     return { changed, services, ...guardToJson(deps, grant, result) }
@@ -124,7 +125,7 @@ function planToJson(
   { ref, before, plan, notes, movedNames, leftUnhealthy }: DefinitionForecast,
   isWritten: boolean,
 ): ServicePlanJson {
-  const { serviceQueries, naming, drains } = deps
+  const { serviceQueries, naming, freeTimes } = deps
   const mayRead = grant.may({ verb: 'read', subject: 'naming', ...ref })
   const { differences, unlisted } = plan
   const shown = differences.filter(({ action }) => mayRead || isWritten || action !== 'remove')
@@ -133,9 +134,6 @@ function planToJson(
   const name = service ? serviceQueries.describe(service).dns : serviceQueries.nameOf(ref)
   const addresses = leftUnhealthy.map(({ ip, port }) => formatAddress(ip, port))
   const isChanged = differences.length > 0
-  const ownClearInMs = isChanged && isWritten && before ? drains.recordChange(before) : undefined
-  // What this change removes may have left the answers just before, as by a canary's rollback.
-  const mayResume = !isChanged || differences.some(({ action }) => action === 'remove')
   return {
     namespace: ref.namespace,
     service: groupedName(ref),
@@ -145,7 +143,7 @@ function planToJson(
     notes: shown.length < differences.length ? [...notes, HIDDEN_REMOVALS_NOTE] : notes,
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
-    clearInMs: ownClearInMs ?? (mayResume ? drains.clearInMsOfLastChange(ref) : undefined),
+    clearInMs: freeTimes.clearInMs(ref),
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,
   }
 }

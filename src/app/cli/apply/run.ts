@@ -48,15 +48,13 @@ export async function runApply(
   const listed = targets.filter(({ json }) => json !== undefined)
   const services = listed.map((target) => ({ ref: target.ref, isChanged: isChanged(target) }))
   const limit = { leftMs: release.leftMs, timeoutSeconds: args.timeoutSeconds }
-  const appliedAt = performance.now()
-  // The default limit is for waits whose end is unknown. A long TTL must not exceed it.
-  const deadline = args.flags.has('timeout') ? appliedAt + release.leftMs : Infinity
+  // The default limit is for waits whose end is unknown. The TTL and the grace may exceed it.
+  const deadline = args.flags.has('timeout') ? performance.now() + release.leftMs : Infinity
   const exitCode = await waitUntilUp(services, limit, context, progress)
   if (exitCode !== 0) return exitCode
   progress?.[Symbol.dispose]()
-  // An unchanged plan has the time that is left of an earlier command, whose wait was interrupted.
-  const unchanged = plans.filter(({ changed }) => !changed)
-  return waitUntilStoppable([...release.applied, ...unchanged], { appliedAt, deadline }, context)
+  const pruningOwner = args.isPrune === true ? args.owner : undefined
+  return waitUntilStoppable(plans, { deadline, pruningOwner }, context)
 }
 
 async function rejectMissingNamespaces(

@@ -32,7 +32,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     ),
     timeout: valueFlag(
       'SECONDS',
-      'the limit for checks and names (default 60); if given, also for caches and proxies',
+      'the limit for checks and names (default 60); if given, also for the old instances',
     ),
     ...GUARD_FLAGS,
     ...OUTPUT_FLAG,

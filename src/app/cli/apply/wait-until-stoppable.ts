@@ -1,10 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { ServicePlanJson } from '../../../api/definitions.ts'
-import { PROXY_DELAY_MS } from '../../../core/routing/answer-policy.ts'
-import { warn } from '../changes.ts'
+import { hasCode } from '../../../kernel/errors.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
-import { askForProxies } from '../services/proxy-wait.ts'
+import {
+  adviseGracefulStop,
+  checkUnused,
+  waitUntilFree,
+  warnOfSilentMembers,
+} from '../services/free-wait.ts'
 
 /**
  * A colour that starts only in part is switched to at the very end of `--timeout`. With the default
@@ -12,40 +15,44 @@ import { askForProxies } from '../services/proxy-wait.ts'
  */
 const OVERTIME_MS = 7_000
 
+interface StopWait {
+  /** A time of `performance.now()`. */
+  readonly deadline: number
+  /** The owner whose unlisted services the command removes, if it does. */
+  readonly pruningOwner: string | undefined
+}
+
 /**
- * Waits until DNS caches and proxies have let go of the instances that the plans took out, and
- * returns the exit code. `appliedAt` and `deadline` are times of `performance.now()`.
+ * Waits until the instances that the files have taken out may be stopped, and returns the exit
+ * code. Unchanged services count too, because an earlier command's wait may have been interrupted.
  */
 export async function waitUntilStoppable(
   plans: readonly ServicePlanJson[],
-  { appliedAt, deadline }: Readonly<Record<'appliedAt' | 'deadline', number>>,
+  { deadline, pruningOwner }: StopWait,
   context: ClientCommandContext,
 ): Promise<number> {
-  const { url, writeStderr } = context
-  const losers = plans.filter(({ clearInMs }) => clearInMs !== undefined)
-  if (losers.length === 0) return 0
-  const clearAt = appliedAt + losers.reduce((max, { clearInMs = 0 }) => Math.max(max, clearInMs), 0)
-  const services = losers.map(({ namespace, service }) => {
-    return { namespaceId: namespace, serviceName: service }
+  const times = plans.flatMap(({ clearInMs }) => clearInMs ?? [])
+  const outcome = await waitUntilFree(context, {
+    subjects: plans.map(({ namespace, service }) => {
+      return { namespaceId: namespace, serviceName: service }
+    }),
+    owner: pruningOwner,
+    deadline: deadline + OVERTIME_MS,
+    clearInMs: times.length === 0 ? undefined : times.reduce((a, b) => Math.max(a, b)),
+  }).catch((error: unknown) => {
+    // A server of 0.12.0 lacks the route, and its plans say that nothing was taken out.
+    if (hasCode(error, 'not_found')) return undefined
+    throw error
   })
-  const waitUntil = async (time: number, subject: string): Promise<void> => {
-    const waitMs = time - performance.now()
-    if (waitMs <= 0) return
-    writeStderr(`waiting ${Math.ceil(waitMs / 1_000)} s for ${subject}\n`)
-    await sleep(waitMs)
-  }
-  const limit = deadline + OVERTIME_MS
-  if (clearAt <= limit) await waitUntil(clearAt, 'DNS caches')
-  const { mayHaveProxies, silentMembers } = await askForProxies(url, services)
-  for (const name of silentMembers)
-    warn(context, `member ${name} did not confirm the change; it is unreachable or older`)
-  const doneAt = clearAt + (mayHaveProxies ? PROXY_DELAY_MS : 0)
-  if (doneAt <= limit) {
-    if (doneAt > clearAt) await waitUntil(doneAt, 'proxies')
+  if (outcome?.hasWaited !== true) return 0
+  warnOfSilentMembers(context, outcome)
+  checkUnused(outcome)
+  if (outcome.leftMs === 0) {
+    adviseGracefulStop(context, 'the old instances')
     return 0
   }
-  const leftSeconds = Math.ceil((doneAt - performance.now()) / 1_000)
-  const advice = `keep the old instances running for ${leftSeconds} s more`
-  writeStderr(`cairn: the files are applied, but --timeout is too short for the TTL; ${advice}\n`)
+  const advice = `keep the old instances running for ${Math.ceil(outcome.leftMs / 1_000)} s more`
+  const problem = '--timeout is too short for the TTL and the grace'
+  context.writeStderr(`cairn: the files are applied, but ${problem}; ${advice}\n`)
   return EXIT.FAILED
 }

@@ -27,7 +27,7 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
       synopsis: 'HOST',
       summary: 'take a host out of DNS and away from Nacos clients, until undrain',
       flags: {
-        wait: switchFlag('wait for all members, subscribers, DNS caches and proxies'),
+        wait: switchFlag("return only when the host's instances may be stopped"),
         keep: switchFlag('on by default; with --keep=false, later instances get traffic'),
         'allow-empty': switchFlag('accept a host that has no instance now'),
         ...DRAIN_OWNER_FLAG,

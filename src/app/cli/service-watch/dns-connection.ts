@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net'
 import { Packet } from 'dns2'
-import { ALIAS_QUERY_TYPE } from '../../../core/dns/protocol.ts'
+import { ALIAS_QUERY_TYPE, OPTION } from '../../../core/dns/protocol.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { errorMessage } from '../../../kernel/errors.ts'
 import { hasStaleMark } from '../doctor/dns-query.ts'
@@ -114,7 +114,8 @@ export class DnsConnection implements Disposable {
     query.questions.push(new Packet.Question(name, type, Packet.CLASS.IN))
     // Only the response to a query with EDNS can have the mark of a stale answer.
     query.additionals.push(Packet.Resource.EDNS([]))
-    const message = query.toBuffer()
+    const message =
+      type === A || type === AAAA ? withProxyOption(query.toBuffer()) : query.toBuffer()
     this.#socket.write(Buffer.concat([Buffer.of(message.length >> 8, message.length), message]))
     return id
   }
@@ -183,4 +184,16 @@ function readAliasTarget({ data }: Packet['answers'][number]): string {
   for (let at = 0; (data[at] ?? 0) > 0; at += 1 + (data[at] ?? 0))
     labels.push(data.toString('latin1', at + 1, at + 1 + (data[at] ?? 0)))
   return labels.join('.')
+}
+
+/**
+ * Adds `OPTION.PROXY` to a query that ends with an empty OPT record, because dns2 drops options
+ * that it does not know. The last two octets of that record are the length of its options.
+ */
+function withProxyOption(query: Buffer): Buffer {
+  const option = Buffer.alloc(4)
+  option.writeUInt16BE(OPTION.PROXY)
+  const marked = Buffer.concat([query, option])
+  marked.writeUInt16BE(option.length, query.length - 2)
+  return marked
 }

@@ -1,9 +1,12 @@
 import { Guard } from '../guard.ts'
 import { toRiskFields } from '../risks.ts'
+import type { FreeSubjectJson } from '../../../api/callers.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
+import { isOn } from '../flags.ts'
 import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
+import { adviseGracefulStop, toSubject, waitAfterChange } from './free-wait.ts'
 import { serviceParams } from './instance-params.ts'
 import { resolveService } from './resolve-service.ts'
 
@@ -30,12 +33,11 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
   if (output === 'table') context.write(`${sanitizeForTerminal(line)}\n`)
   else context.write(formatRows([{ changed, split, previous, owners, ...risks }], output))
   if (action !== 'finish') {
-    const version = action === 'promote' ? 'the old instances' : 'the canary'
     if (response.risks?.some(({ kind }) => OUTAGES.has(kind))) {
       const wanted = action === 'promote' ? 'new' : 'old'
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
     }
-    context.writeStderr(`wait for DNS caches and proxies, and then stop ${version}\n`)
+    await adviseOnStop(args, context, toSubject(params))
     if (owners.length === 0)
       context.writeStderr('afterwards, remove the split with cairn canary finish\n')
   }
@@ -44,4 +46,23 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
     context.writeStderr(`update the split in the service file of ${owners.join(', ')}; ${advice}\n`)
   }
   return 0
+}
+
+/**
+ * Says when to stop the version that has lost, after `--wait` has waited for it. A canary that was
+ * rolled back is probably broken, and callers leave their open connections only when it stops.
+ */
+async function adviseOnStop(
+  { action, flags }: CanaryArgs,
+  context: ClientCommandContext,
+  service: FreeSubjectJson,
+): Promise<void> {
+  const isWaiting = isOn(flags, 'wait')
+  if (isWaiting) await waitAfterChange(context, service)
+  if (action === 'rollback')
+    context.writeStderr(
+      'stop the canary now, gracefully: callers with open connections still use it\n',
+    )
+  else if (isWaiting) adviseGracefulStop(context, 'the old instances')
+  else context.writeStderr('before you stop the old instances, repeat this command with --wait\n')
 }

@@ -15,6 +15,7 @@ import {
   GUARD_FLAGS,
   DRAIN_OWNER_FLAG,
   UNDRAIN_FLAGS,
+  WAIT_FLAG,
 } from '../define-command.ts'
 import {
   CHECK_HELP,
@@ -65,6 +66,7 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFl
         flags: {
           ...CHECK_FLAG,
           cluster: valueFlag('NAME', 'set the check of this cluster only'),
+          ...WAIT_FLAG,
           ...GUARD_FLAGS,
           ...YES_FLAG,
         },
@@ -72,7 +74,7 @@ export const SERVICE_NOUN: CommandUsage<ServiceNounVerb | 'watch', ServiceNounFl
       delete: {
         synopsis: 'SERVICE',
         summary: 'delete a service and its persistent instances',
-        flags: { ...DRY_RUN_FLAG, ...GUARD_FLAGS, ...YES_FLAG },
+        flags: { ...DRY_RUN_FLAG, ...WAIT_FLAG, ...GUARD_FLAGS, ...YES_FLAG },
       },
       watch: {
         synopsis: 'NAME...',
@@ -148,6 +150,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
         for: valueFlag('90m|8h|7d', 'undo the change after this time'),
         address: switchFlag('also change later instances at this address, for 7 days by default'),
         reset: switchFlag('restore the registered values'),
+        ...WAIT_FLAG,
         ...GUARD_FLAGS,
         ...YES_FLAG,
       },
@@ -159,6 +162,7 @@ export const INSTANCE_NOUN: CommandUsage<InstanceVerb, InstanceFlag> = defineCom
       flags: {
         persistent: switchFlag('remove only a persistent instance'),
         ...DRY_RUN_FLAG,
+        ...WAIT_FLAG,
         ...GUARD_FLAGS,
         ...YES_FLAG,
       },

@@ -1,12 +1,18 @@
 import { spawnSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { PROXY_DELAY_MS } from '../../../core/routing/answer-policy.ts'
+import { DEFAULT_GRACE_MS, PROXY_DELAY_MS } from '../../../core/routing/answer-policy.ts'
 import { errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles } from '../apply/read-files.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { localAddressFor } from '../services/local-address.ts'
-import { askForProxies } from '../services/proxy-wait.ts'
+import {
+  askFreeTimes,
+  checkUnused,
+  isGrace,
+  toSubject,
+  waitUntilFree,
+} from '../services/free-wait.ts'
 import {
   describeInstance,
   ignoreNotFound,
@@ -18,16 +24,20 @@ import {
 import { withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
-/** Measured from the start of the process, and below the unit's `TimeoutStopSec` of 30 s. */
-const STOP_DEADLINE_MS = 28_000
+/**
+ * Measured from the start of the process, and below the unit's `TimeoutStopSec` of 100 s. It has
+ * room for the default grace twice: that of a host which stops at the same time, and the unit's own.
+ */
+const STOP_DEADLINE_MS = 28_000 + 2 * DEFAULT_GRACE_MS
 /** Enough for a member to notice that it has lost its quorum, and for another to take over. */
 const FAILOVER_TIMEOUT_MS = 10_000
 /**
- * Measured from the start of the process. Enough for another host to wait for caches and proxies,
- * restart and pass a check. With the default TTL, the unit's own drain then still fits into
- * `STOP_DEADLINE_MS`.
+ * Enough for another host to wait for caches and proxies, restart and pass a check. It counts from
+ * the start of the process, or from the end of that host's grace.
  */
-const REPLACEMENT_DEADLINE_MS = 10_000 + PROXY_DELAY_MS
+const REPLACEMENT_WAIT_MS = 10_000 + PROXY_DELAY_MS
+/** The longest wait for another host's grace, after which the unit's own still fits its deadline. */
+const OTHER_GRACE_MAX_MS = DEFAULT_GRACE_MS + 3_000
 const REPLACEMENT_POLL_MS = 250
 const SYSTEMCTL_TIMEOUT_MS = 2_000
 
@@ -52,33 +62,52 @@ export async function stopUnit(args: UnitArgs, context: ClientCommandContext): P
   })
   // Waiting after a crash would only delay the application's restart.
   if (handovers.length === 0 || hasExited(args.unit)) return 0
-  const clearInMs = (await findStopTime(handovers, context)) - performance.now()
-  if (clearInMs <= 0) return 0
-  const waitMs = Math.max(0, Math.min(clearInMs, STOP_DEADLINE_MS - performance.now()))
-  if (waitMs < clearInMs) {
-    const excess = Math.ceil((clearInMs - waitMs) / 1_000)
-    const problem = `DNS clients may use ${args.unit} for ${excess} s after it stops`
-    writeStderr(`cairn: ${problem}; lower the service's ttl by that much\n`)
+  const clearAt = Math.max(...handovers.map((handover) => handover.clearAt))
+  try {
+    const outcome = await waitUntilFree(
+      { url: context.url, writeStderr: write },
+      {
+        subjects: handovers.map(({ instance }) => toSubject(instance)),
+        deadline: STOP_DEADLINE_MS,
+        clearInMs: Math.max(0, clearAt - performance.now()),
+      },
+    )
+    checkUnused(outcome)
+    if (outcome.leftMs > 0) await waitUntilDeadline(args, context, outcome.leftMs)
+  } catch (error) {
+    writeStderr(`cairn: ${args.unit} stops while it is in use: ${errorMessage(error)}\n`)
   }
-  write(`waiting ${Math.ceil(waitMs / 1_000)} s for DNS caches and proxies\n`)
-  await sleep(waitMs)
   return 0
 }
 
+/** Waits as long as systemd allows, which is less than the `leftMs` that the instances need. */
+async function waitUntilDeadline(
+  { unit }: UnitArgs,
+  { write, writeStderr }: ClientCommandContext,
+  leftMs: number,
+): Promise<void> {
+  const waitMs = Math.max(0, STOP_DEADLINE_MS - performance.now())
+  const excess = Math.ceil((leftMs - waitMs) / 1_000)
+  const problem = `callers may use ${unit} for ${excess} s after it stops`
+  writeStderr(`cairn: ${problem}; lower the service's ttl or grace by that much\n`)
+  write(`waiting ${Math.ceil(waitMs / 1_000)} s for callers\n`)
+  await sleep(waitMs)
+}
+
 /**
- * Returns the time at which no cache or proxy has any of the instances. Proxies count even if the
- * caches are clear, because an earlier drain may have left them only a moment ago.
+ * Returns until when to wait for a replacement, as a time of `performance.now()`. A host that has
+ * stopped just before this one restarts only after its own grace.
  */
-async function findStopTime(
-  handovers: readonly Handover[],
+async function findReplacementDeadline(
+  instances: readonly UnitInstance[],
   { url }: ClientCommandContext,
 ): Promise<number> {
-  const services = handovers.map(({ instance }) => ({ ...instance }))
-  // Waiting longer for the answer would take more time than waiting for the proxies.
-  const asked = withTimeout(askForProxies(url, services), PROXY_DELAY_MS)
-  const { mayHaveProxies } = await asked.catch(() => ({ mayHaveProxies: true }))
-  const cachesClearAt = Math.max(...handovers.map(({ clearAt }) => clearAt))
-  return cachesClearAt + (mayHaveProxies ? PROXY_DELAY_MS : 0)
+  const services = instances.map(({ namespaceId, serviceName }) => ({ namespaceId, serviceName }))
+  const others = await askFreeTimes(url, services, { anyCause: 'true' }).catch(() => undefined)
+  const graceEnds = (others?.instances ?? [])
+    .filter(({ waitsFor }) => isGrace(waitsFor))
+    .map(({ freeInMs }) => performance.now() + freeInMs)
+  return Math.min(Math.max(0, ...graceEnds), OTHER_GRACE_MAX_MS) + REPLACEMENT_WAIT_MS
 }
 
 /**
@@ -96,15 +125,23 @@ async function drainWhenReplaced(
   const owner = ownerOf(localAddress, args.unit)
   const waiting = new Set(withSavedInstances(listInstances(services), args))
   const handovers: Handover[] = []
-  for (let hasWaited = false; ; hasWaited = true) {
+  let deadline: number | undefined
+  for (;;) {
+    const mayWait = performance.now() < (deadline ?? REPLACEMENT_WAIT_MS)
     for (const instance of waiting) {
-      const result = await withTimeout(drain(instance, owner, args, context), timeoutMs)
+      const result = await withTimeout(
+        drain(instance, { owner, mayWait }, args, context),
+        timeoutMs,
+      )
       if (result === 'replacement_expected') continue
       waiting.delete(instance)
       if (result !== 'no_handover') handovers.push(result)
     }
     if (waiting.size === 0) return handovers
-    if (!hasWaited) context.write('waiting for another instance that can take over\n')
+    if (deadline === undefined) {
+      context.write('waiting for another instance that can take over\n')
+      deadline = await findReplacementDeadline([...waiting], context)
+    }
     await sleep(REPLACEMENT_POLL_MS)
   }
 }
@@ -115,7 +152,7 @@ async function drainWhenReplaced(
  */
 async function drain(
   instance: UnitInstance,
-  owner: string,
+  { owner, mayWait }: { readonly owner: string; readonly mayWait: boolean },
   { unit }: UnitArgs,
   { url, write }: ClientCommandContext,
 ): Promise<Handover | 'replacement_expected' | 'no_handover'> {
@@ -129,8 +166,7 @@ async function drain(
     return { instance, clearAt: performance.now() + (response.clearInMs ?? 0) }
   }
   const isExpected = response.replacement === 'expected'
-  if (isExpected && performance.now() < REPLACEMENT_DEADLINE_MS && !hasExited(unit))
-    return 'replacement_expected'
+  if (isExpected && mayWait && !hasExited(unit)) return 'replacement_expected'
   // Without a check, only the drain keeps a stopped instance out of DNS once another starts.
   if (isRestarting(unit) || (await isChecked(instance, url)))
     write(`${name} is not drained, because no other instance can take over\n`)

@@ -58,6 +58,7 @@ export function answerPolicy(
 ): AnswerPolicy {
   return {
     ttl: dns.ttlSeconds,
+    graceMs: dns.graceSeconds * 1_000,
     answers: numberOf(dns.answers),
     locality: dns.localityMode,
     sites: new Set(dns.localities.map(({ cluster }) => cluster.toLowerCase())),

@@ -130,7 +130,8 @@ export class Resolver {
     this.#targetSet.count = 0
     this.#targetSet.isGlue = false
     const { key, keyView, labelAt } = query
-    this.#usedType = startsWithWhy(key) ? undefined : query.type
+    const usedType = query.isFromProxy ? TYPE.SRV : query.type
+    this.#usedType = startsWithWhy(key) ? undefined : usedType
     this.#lookup.isAliasTarget = false
     this.#lookup.run(key, keyView, query.nameLength, labelAt, query.labelCount)
     if (this.#lookup.isForOutsider) this.#noteOutsider(query.type)

@@ -75,7 +75,7 @@ export interface ResponderSettings extends SelectionSettings {
   /** Receives the service names that are queried in vain. Absent unless real clients are served. */
   readonly emptyAnswers?: EmptyAnswers | undefined
   /** Receives the lookups of local names. Absent unless real clients are served. */
-  readonly callers?: Pick<CallerTable, 'record' | 'recordSrv'> | undefined
+  readonly callers?: Pick<CallerTable, 'record' | 'recordType'> | undefined
 }
 
 /**

@@ -40,9 +40,10 @@
  */
 import { formatIpBytes, parseIpBytes } from '../../../kernel/ip.ts'
 import { DnsClient } from '../message/client.ts'
+import { TYPE } from '../protocol.ts'
 import { highWordOf, joinWords, lowWordOf, type NameId } from '../table/name-id.ts'
 import { ROW, RowSet } from './row-set.ts'
-import { createSrvLookupMemory, SrvLookups } from './srv-lookups.ts'
+import { createLookupTimesMemory, LookupTimes } from './lookup-times.ts'
 import { READERS_MAX } from '../table/layout.ts'
 
 const DAY_SECONDS = 86_400
@@ -134,6 +135,7 @@ export interface CallerMemory extends CallerLimits {
   /** The `LookupQueue` of each worker, with `QUEUE_WORDS` each. */
   readonly queues: SharedArrayBuffer
   readonly srvLookups: SharedArrayBuffer
+  readonly addressLookups: SharedArrayBuffer
   /** A random part of each hash, so that nobody can choose addresses that share one bucket. */
   readonly seed: number
 }
@@ -160,8 +162,9 @@ export function createCallerMemory(
   const names = RowSet.createBuffer(namesMax, 8)
   const pairs = RowSet.createBuffer(pairsMax, 1)
   const queues = new SharedArrayBuffer(4 * QUEUE_WORDS * READERS_MAX)
-  const srvLookups = createSrvLookupMemory()
-  return { namesMax, pairsMax, seed, shared, names, pairs, queues, srvLookups }
+  const srvLookups = createLookupTimesMemory()
+  const addressLookups = createLookupTimesMemory()
+  return { namesMax, pairsMax, seed, shared, names, pairs, queues, srvLookups, addressLookups }
 }
 
 /** One thread's view of the table. `record` does not allocate. */
@@ -170,7 +173,8 @@ export class CallerTable {
   now = 1
   readonly names: RowSet
   readonly pairs: RowSet
-  readonly srvLookups: SrvLookups
+  readonly srvLookups: LookupTimes
+  readonly addressLookups: LookupTimes
   readonly #shared: Int32Array
   readonly #seed: number
   /** The value that this thread writes into the lock. It is never 0. */
@@ -182,7 +186,8 @@ export class CallerTable {
   constructor(memory: CallerMemory, worker: number = MAIN_THREAD) {
     this.names = new RowSet(memory.names, memory.namesMax)
     this.pairs = new RowSet(memory.pairs, memory.pairsMax)
-    this.srvLookups = new SrvLookups(memory.srvLookups)
+    this.srvLookups = new LookupTimes(memory.srvLookups)
+    this.addressLookups = new LookupTimes(memory.addressLookups)
     this.#shared = new Int32Array(memory.shared)
     this.#seed = memory.seed
     this.#owner = worker + 1
@@ -204,9 +209,10 @@ export class CallerTable {
     this.recordAll(this.#lookup, LOOKUP.WORDS)
   }
 
-  /** Notes that a lookup, which `record` gets too, was for SRV records. */
-  recordSrv(low: number): void {
-    this.srvLookups.record(low, this.now)
+  /** Notes the type of a lookup, which `record` gets too. */
+  recordType(low: number, type: number): void {
+    if (type === TYPE.A || type === TYPE.AAAA) this.addressLookups.record(low, this.now)
+    else if (type === TYPE.SRV) this.srvLookups.record(low, this.now)
   }
 
   /** Like `record`, for a use that is no DNS query. Without `octets`, the client is unknown. */
@@ -294,8 +300,15 @@ export class CallerTable {
     return pairRow && this.pairs.timeOf(pairRow)
   }
 
-  /** Adds a row from the saved file. Its clients are not new, so the daily limit ignores them. */
+  /**
+   * Adds a row from the saved file. Its clients are not new, so the daily limit ignores them.
+   *
+   * The file has no types, so the last lookup counts as one of an address. Its caller may keep that
+   * address for a while, whereas a proxy asks again within seconds of a restart.
+   */
   restore([id, time, missedAt, clients]: NameRow): void {
+    if (this.addressLookups.timeOf(lowWordOf(id)) < time)
+      this.addressLookups.record(lowWordOf(id), time)
     const nameRow = this.#putName(lowWordOf(id), highWordOf(id), time)
     if (nameRow === 0) return
     this.names.advance(nameRow, NAME.MISSED_AT, missedAt)

@@ -32,8 +32,8 @@ export class LookupQueue {
     if (at + LOOKUP_WORDS === END || this.#directLeft > 0) this.flush()
   }
 
-  recordSrv(low: number): void {
-    this.#table.recordSrv(low)
+  recordType(low: number, type: number): void {
+    this.#table.recordType(low, type)
   }
 
   /** Sets the time in Unix seconds. Call it before the first lookup, and several times a second. */

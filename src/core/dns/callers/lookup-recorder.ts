@@ -5,12 +5,12 @@ import type { CallerTable } from './caller-table.ts'
 
 /** Records the current client's lookups of blocks in the zone table. */
 export class LookupRecorder {
-  readonly #callers: Pick<CallerTable, 'record' | 'recordSrv'>
+  readonly #callers: Pick<CallerTable, 'record' | 'recordType'>
   readonly #table: DataView
   readonly #client: DnsClient
 
   constructor(
-    callers: Pick<CallerTable, 'record' | 'recordSrv'>,
+    callers: Pick<CallerTable, 'record' | 'recordType'>,
     table: DataView,
     client: DnsClient,
   ) {
@@ -23,7 +23,7 @@ export class LookupRecorder {
   record(block: number, type: number): void {
     const low = this.#table.getInt32(block + BLOCK.NAME_ID, true)
     if (low === 0 || type === TYPE.SOA) return
-    if (type === TYPE.SRV) this.#callers.recordSrv(low)
+    this.#callers.recordType(low, type)
     this.#callers.record(low, this.#table.getInt32(block + BLOCK.NAME_ID + 4, true), this.#client)
   }
 }

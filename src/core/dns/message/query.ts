@@ -49,6 +49,8 @@ export class DnsQuery {
   wantsNsid = false
   wantsKeepalive = false
   wantsPadding = false
+  /** True if the query has `OPTION.PROXY`. */
+  isFromProxy = false
   /** Packet offset of the ECS option's data, or −1 if there is none. */
   ecsAt = -1
   ecsSize = 0
@@ -131,6 +133,7 @@ export class DnsQuery {
     this.wantsNsid = false
     this.wantsKeepalive = false
     this.wantsPadding = false
+    this.isFromProxy = false
     this.cookieSize = 0
     this.hasSerial = false
     this.tsigAt = 0
@@ -254,6 +257,7 @@ export class DnsQuery {
       if (code === OPTION.NSID) this.wantsNsid = true
       else if (code === OPTION.KEEPALIVE) this.wantsKeepalive = true
       else if (code === OPTION.PADDING) this.wantsPadding = true
+      else if (code === OPTION.PROXY) this.isFromProxy = true
       else if (code === OPTION.ECS) this.#recordSubnet(at - size, size)
       else if (code === OPTION.COOKIE && !this.#parseCookie(packet, at - size, size)) return false
     }

@@ -1,22 +1,26 @@
 /**
- * Records when each name last had an SRV lookup. Proxies read SRV records and need some time to act
- * on them, so commands with `--wait` wait longer for such a name.
+ * Records when each name last had a lookup of one kind. A server has two such tables, which tell
+ * who may keep an instance after it has left the answers (`routing/free-time.ts`):
+ *
+ * - SRV lookups come from proxies, which need some seconds to act on a change.
+ * - A and AAAA lookups come from direct callers, which may keep an address for half a minute.
  *
  * The times are in shared memory, in a fixed array that a name's ID indexes. Two names can share a
  * slot. That only makes a command wait longer than necessary, and saves keys, a lock and expiry.
- * Nothing is saved, because proxies ask again within seconds of a restart.
  */
-const SLOTS = 1 << 16
+
+/** With 1,000 names in use, one idle name in 260 shares its slot with one of them. */
+const SLOTS = 1 << 18
 
 /** A name has a proxy if it had an SRV lookup within this time. */
 export const SRV_RECENT_MS = 60_000
 
-export function createSrvLookupMemory(): SharedArrayBuffer {
+export function createLookupTimesMemory(): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * SLOTS)
 }
 
 /** One thread's view. `low` is the low word of a `NameId`, and times are Unix seconds. */
-export class SrvLookups {
+export class LookupTimes {
   readonly #times: Uint32Array
 
   constructor(memory: SharedArrayBuffer) {
@@ -28,7 +32,7 @@ export class SrvLookups {
     if (this.timeOf(low) !== now) this.#times[low & (SLOTS - 1)] = now
   }
 
-  /** Returns 0 if the name has had no SRV lookup. */
+  /** Returns 0 if the name has had no such lookup. */
   timeOf(low: number): number {
     return this.#times[low & (SLOTS - 1)] ?? 0
   }

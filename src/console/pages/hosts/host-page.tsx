@@ -14,7 +14,9 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { isPhone } from '../../foundation/is-mobile.ts'
 import { linkTo } from '../../foundation/router.ts'
 import { adminTexts, detailTexts } from '../service-detail/admin-texts.ts'
-import { isClearOfCaches, useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
+import { useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
+import { isFree, useFreeTimes } from '../service-detail/free-times.ts'
+import { drainTexts } from '../service-detail/note-texts.tsx'
 import { CheckboxField } from '../service-detail/form-fields.tsx'
 import { RoleTag } from '../service-detail/instance-details.tsx'
 import { serviceTexts } from '../service-detail/texts.tsx'
@@ -150,16 +152,26 @@ function OutageNote({ instances }: HostResponse) {
 /** Shows whether the host can be stopped, based on the current states of its instances. */
 function DrainStatus({ count, instances }: HostResponse) {
   const texts = hostTexts()
-  if (count === 0) return null
   const online = instances.filter(isOnline).length + count - instances.length
+  const times = useFreeTimes(
+    (online > 0 ? [] : instances).map(({ namespace, group, name, ip, port, drain }) => {
+      return { namespaceId: namespace, groupName: group, serviceName: name, ip, port, drain }
+    }),
+  )
+  if (count === 0) return null
   if (online > 0) {
     if (!instances.some(isHostDrained)) return null
     return <p class="note warn above">{texts.partlyDrained(online)}</p>
   }
-  const deadlines = instances.flatMap((instance) =>
-    instance.drain === null || isClearOfCaches(instance) ? [] : [instance.drain.clearAt],
-  )
-  const last = deadlines.toSorted().at(-1)
+  if (times === undefined) return null
+  const awaited = times.filter((time) => !isFree(time))
+  const bridges = [...new Set(awaited.flatMap(({ offeredBy }) => offeredBy))]
+  if (bridges.length > 0)
+    return <p class="note warn above">{drainTexts().offeredBy(bridges.join(', '))}</p>
+  const last = awaited
+    .map(({ freeAt }) => freeAt)
+    .toSorted()
+    .at(-1)
   if (last !== undefined) {
     return <p class="note warn above">{texts.waiting(shortTime(last, true))}</p>
   }

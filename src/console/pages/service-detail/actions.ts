@@ -5,7 +5,6 @@ import { toastOnError } from '../../components/error-toast.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
 import { describeCause } from '../../components/failure-texts.ts'
 import { toast } from '../../foundation/toast.tsx'
-import { shortTime } from '../../components/time.tsx'
 import {
   isActionApplicable,
   sendInstanceAction,
@@ -33,7 +32,7 @@ import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
 import { confirmAndSend, sendGuarded } from '../../components/guard.ts'
-import { hasRisks, previewRisks, riskQuestion, type RiskPreview } from '../../components/risks.ts'
+import { previewRisks, riskQuestion, type RiskPreview } from '../../components/risks.ts'
 import { previewChange, previewEdit } from './preview-change.ts'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
@@ -99,10 +98,9 @@ export class InstanceActions {
     const preview = await previewEdit(this.#serviceId, instance, { enabled: false })
     const request = this.#confirmAndAct(instance, 'drain', preview, texts.drain)
     if (!(await this.#run(request))) return
-    const { clearOfCachesAt: clearAt = '', changed } = await request
-    const text = hasRisks(preview) ? texts.drainingDns : texts.draining
+    const { changed } = await request
     toast(
-      text(formatInstanceEndpoint(instance), shortTime(clearAt, true)),
+      texts.draining(formatInstanceEndpoint(instance)),
       changed ? () => void this.#undrain(instance, { isUndo: true }) : undefined,
     )
   }

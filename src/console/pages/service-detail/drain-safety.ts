@@ -19,7 +19,7 @@ type DrainState = Pick<InstanceJson, 'state' | 'reason' | 'drain'>
  * can still hold it. The server normally reports this as `safe_to_stop`. For a disabled instance,
  * the drain's cache expiry time `clearAt` is checked instead.
  */
-export function isClearOfCaches({ state, reason, drain }: DrainState): boolean {
+function isClearOfCaches({ state, reason, drain }: DrainState): boolean {
   if (drain === null) return false
   return reason === 'safe_to_stop' || (state === 'off' && Date.parse(drain.clearAt) <= serverNow())
 }

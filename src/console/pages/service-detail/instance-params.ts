@@ -1,3 +1,4 @@
+import type { FreeTimeJson } from '../../../api/callers.ts'
 import type { ChangeJson } from '../../../api/history.ts'
 import type {
   InstanceJson,
@@ -20,6 +21,8 @@ export interface ServiceIdParams {
  */
 export interface ServiceWithSubscribers extends ServiceResponse {
   readonly users: ServiceClientsResponse | undefined
+  /** When the drained instances may be stopped. Undefined until the server has told. */
+  readonly freeTimes: readonly FreeTimeJson[] | undefined
 }
 
 /** The props of every tab on the service page. */

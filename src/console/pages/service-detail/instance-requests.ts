@@ -11,7 +11,7 @@ import {
 /** A reversible operator action on an instance. */
 export type InstanceAction = 'drain' | 'undrain' | 'off' | 'on'
 
-export type ActionResult = Pick<DrainResponse, 'changed' | 'clearOfCachesAt' | 'otherDrains'>
+export type ActionResult = Pick<DrainResponse, 'changed' | 'otherDrains'>
 
 export const INVERSE_ACTION: Readonly<Record<InstanceAction, InstanceAction>> = {
   drain: 'undrain',
@@ -20,10 +20,7 @@ export const INVERSE_ACTION: Readonly<Record<InstanceAction, InstanceAction>> = 
   on: 'off',
 }
 
-/**
- * Drains, undrains, disables or enables an instance. After a drain, `clearOfCachesAt` is the time
- * by which cached DNS answers that contain the instance will have expired.
- */
+/** Drains, undrains, disables or enables an instance. */
 export async function sendInstanceAction(
   serviceId: ServiceIdParams,
   instance: InstanceId,

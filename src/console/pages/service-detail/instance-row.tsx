@@ -17,7 +17,9 @@ import { answerReasonTexts } from '../dns/reason-texts.ts'
 import type { InstanceActions } from './actions.ts'
 import { detailTexts } from './admin-texts.ts'
 import { InstanceTags } from './instance-details.tsx'
-import { isClearOfCaches, lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
+import { lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
+import { isFree } from './free-times.ts'
+import type { FreeTimeJson } from '../../../api/callers.ts'
 import { OverrideNote } from './override-note.tsx'
 import { instanceOwners } from './owners.tsx'
 import { describeCheckError } from '../../components/check-error-texts.ts'
@@ -60,7 +62,13 @@ export function InstanceTableRow(props: Props) {
   const lastWarning = lastInstanceWarning(service)
   // Do not suggest disabling the last instance.
   const using = lastWarning === undefined ? subscriberWarning(service, instance) : undefined
-  const note = noteOf(instance, lastWarning ?? using)
+  const free = service.freeTimes?.find(
+    ({ ip, port }) => ip === instance.ip && port === instance.port,
+  )
+  const note =
+    instance.drain === null
+      ? noteOf(instance)
+      : noteOfDrain(instance, instance.drain, free, lastWarning ?? using)
   const disabledReason = readOnlyReason(mayWrite)
   const offlineUntil = offlineUntilOf(instance)
   const hasMore = note !== undefined || offlineUntil !== undefined || details !== false
@@ -305,11 +313,10 @@ function sinceOf({ state, failure, since }: InstanceJson): string {
 }
 
 /** Returns a note on why DNS omits the instance and what happens next, or undefined. */
-function noteOf(instance: InstanceJson, warning: string | undefined) {
+function noteOf(instance: InstanceJson) {
   const texts = instanceNoteTexts()
-  const { reason, refused, heardAt, removedAt, drain, error } = instance
+  const { reason, refused, heardAt, removedAt, error } = instance
   const since = sinceOf(instance)
-  if (drain !== null) return noteOfDrain(instance, drain, warning)
   if (reason === 'silent') {
     const times = [bold(heardAt), bold(removedAt)] as const
     const text =
@@ -342,11 +349,12 @@ function noteOf(instance: InstanceJson, warning: string | undefined) {
 function noteOfDrain(
   instance: InstanceJson,
   { outAt, clearAt }: NonNullable<InstanceJson['drain']>,
+  free: FreeTimeJson | undefined,
   /** The reason why stopping the instance is not yet safe, if any. */
   warning: string | undefined,
 ) {
   const texts = drainTexts()
-  if (isClearOfCaches(instance)) {
+  if (free !== undefined && isFree(free)) {
     if (warning !== undefined) return { variant: 'warn', text: `${texts.cachesExpired} ${warning}` }
     const text = (
       <>
@@ -356,10 +364,12 @@ function noteOfDrain(
     return { variant: 'good', text }
   }
   const isStillInDns = instance.state !== 'off' && serverNow() < Date.parse(outAt)
-  const text = isStillInDns
-    ? texts.stillInDns(bold(outAt))
-    : texts.removedFromDns(bold(clearAt), warning)
-  return { variant: 'warn', text }
+  if (isStillInDns) return { variant: 'warn', text: texts.stillInDns(bold(outAt)) }
+  if (free === undefined) return { variant: 'warn', text: texts.outOfDns }
+  if (free.isServed) return { variant: 'warn', text: texts.addressServed }
+  if (free.offeredBy.length > 0)
+    return { variant: 'warn', text: texts.offeredBy(free.offeredBy.join(', ')) }
+  return { variant: 'warn', text: texts.removedFromDns(bold(free.freeAt), warning) }
 }
 
 function bold(at: string | null) {

@@ -84,12 +84,18 @@ export const drainTexts = defineTexts(
     stillInDns: (out: ComponentChildren) => <>DNS returns this instance until {out}.</>,
     removedFromDns: (clear: ComponentChildren, warning: string | undefined) => (
       <>
-        Removed from DNS. Cached answers expire at {clear}
+        Removed from DNS. Callers may keep its address until {clear}
         {warning === undefined ? '; after that it is safe to stop.' : `. ${warning}`}
       </>
     ),
+    outOfDns: 'Removed from DNS.',
+    addressServed: 'Another instance with this address still gets traffic.',
+    offeredBy: (bridges: string) =>
+      `The registry of the bridge ${bridges} still sends traffic here. Take it offline there too.`,
     safeToStop: 'Safe to stop.',
-    safeSince: (clear: ComponentChildren) => <>DNS caches expired at {clear}.</>,
+    safeSince: (clear: ComponentChildren) => (
+      <>DNS caches expired at {clear}. Stop it gracefully, because connections may be open.</>
+    ),
     cachesExpired: 'DNS caches have expired.',
     clientsUse: (count: number) => {
       const clients = plural(count, 'Nacos client still uses', 'Nacos clients still use')
@@ -103,12 +109,15 @@ export const drainTexts = defineTexts(
     stillInDns: (out) => <>{out} 之前 DNS 仍会返回该实例。</>,
     removedFromDns: (clear, warning) => (
       <>
-        DNS 已不再返回该实例。缓存将于 {clear} 全部过期
+        DNS 已不再返回该实例。调用方可能保留其地址至 {clear}
         {warning === undefined ? '，之后可以安全停机。' : `。${warning}`}
       </>
     ),
+    outOfDns: 'DNS 已不再返回该实例。',
+    addressServed: '同一地址的另一个实例仍在接收流量。',
+    offeredBy: (bridges) => `桥接 ${bridges} 的注册中心仍在向这里发送流量，请同时在那里将其下线。`,
     safeToStop: '可以安全停机。',
-    safeSince: (clear) => <>DNS 缓存已于 {clear} 全部过期。</>,
+    safeSince: (clear) => <>DNS 缓存已于 {clear} 全部过期。可能仍有未关闭的连接，请优雅停机。</>,
     cachesExpired: 'DNS 缓存均已过期。',
     clientsUse: (count) => `仍有 ${number(count)} 个 Nacos 客户端在使用该实例，请同时将其下线。`,
     othersMayUse: '其他 Nacos 客户端可能仍在使用该实例，请同时将其下线。',

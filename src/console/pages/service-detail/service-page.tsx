@@ -14,6 +14,7 @@ import { number } from '../../i18n.ts'
 import { ChangesTab } from './changes-tab.tsx'
 import { CallersTab } from './clients-tab.tsx'
 import { useRefetchAtDeadline } from './drain-safety.ts'
+import { useFreeTimes } from './free-times.ts'
 import { ServiceNotFound } from './service-not-found.tsx'
 import { InstancesTab } from './instances-tab.tsx'
 import { NamesTab } from './names-tab.tsx'
@@ -57,9 +58,14 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
     { ...serviceId, limit: CALLERS_SHOWN },
     CALLERS_POLL_MS,
   )
+  const freeTimes = useFreeTimes(
+    (query.value?.instances ?? [])
+      .filter(({ drain }) => drain !== null)
+      .map(({ ip, port, drain }) => ({ ...serviceId, ip, port, drain })),
+  )
   const service = useMemo(
-    () => query.value && { ...query.value, users: subscribers.value },
-    [query.value, subscribers.value],
+    () => query.value && { ...query.value, users: subscribers.value, freeTimes },
+    [query.value, subscribers.value, freeTimes],
   )
   if (query.refusal?.status === 404) {
     return (

@@ -59,9 +59,7 @@ export const serviceTexts = defineTexts(
     sharedAddress: (ip: string) =>
       `Several instances have the address ${ip}. Only SRV answers tell their ports apart.`,
     remove: 'Remove now',
-    draining: (address: string, time: string) => `${address} is draining. Safe to stop at ${time}.`,
-    drainingDns: (address: string, time: string) =>
-      `${address} is draining. DNS caches expire at ${time}.`,
+    draining: (address: string) => `${address} is draining.`,
     undrained: (address: string) => `${address} is no longer draining.`,
     isOffline: (address: string) => `${address} is offline.`,
     isOnline: (address: string) => `${address} is online.`,
@@ -137,8 +135,7 @@ export const serviceTexts = defineTexts(
     staysDrained: (address) => `${address} 仍处于摘流状态，点击“恢复流量”可取消。`,
     sharedAddress: (ip) => `多个实例使用地址 ${ip}，只有 SRV 应答能区分它们的端口。`,
     remove: '立即移除',
-    draining: (address, time) => `${address} 正在摘流，${time} 后可以安全停机。`,
-    drainingDns: (address, time) => `${address} 正在摘流，${time} 后 DNS 缓存均已过期。`,
+    draining: (address) => `${address} 正在摘流。`,
     undrained: (address) => `${address} 已取消摘流。`,
     isOffline: (address) => `${address} 已下线。`,
     isOnline: (address) => `${address} 已上线。`,

@@ -51,6 +51,12 @@ export class FakeCallerSource implements CallerSource {
     recordLookup(this.table, id, address)
   }
 
+  /** Like `ask`, for a query of a known type. */
+  askFor(name: Exclude<UsedName, string>, type: number): void {
+    this.ask(name, '10.0.9.9')
+    this.table.recordType(lowWordOf(serviceNameId(name.ref, name.label)), type)
+  }
+
   observe(): MemberObservation {
     return { since: this.#since, clientsSince: this.#since, gaps: [] }
   }

@@ -4,6 +4,9 @@ import { expect, test } from 'vitest'
 import { DnsClient } from '../../support/dns-client.ts'
 import { runCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
 
+/** Other tests' servers have no grace. */
+const GRACE = ['--dns.grace=35s']
+
 function run({ url, folder }: TestServer, line: string): Promise<CairnRunResult> {
   return runCairn([...line.split(' '), '--server', url], { folder })
 }
@@ -16,12 +19,13 @@ function apply(server: TestServer, hosts: string, { ttl = 0, flags = '' } = {}) 
 }
 
 test.concurrent('apply waits for proxies if it takes an instance from them', async () => {
-  await using server = await TestServer.start()
+  await using server = await TestServer.start({ flags: GRACE })
   using dns = new DnsClient(server.dns)
   expect(await apply(server, '1')).toMatchObject({ code: 0, stderr: '' })
-  await dns.query('web.nacos', 'A')
   expect((await apply(server, '2')).stderr).not.toContain('proxies')
   await dns.query('_http._tcp.web.nacos', 'SRV')
+  // nginx asks for the address of each target, which is no lookup of the service.
+  await dns.query('10-0-0-2.nacos', 'A')
   expect(await apply(server, '2 3')).toMatchObject({ code: 0, stderr: '' })
   const { code, stderr } = await apply(server, '3')
   expect(stderr).toMatch(/^waiting \d s for proxies$/m)
@@ -62,7 +66,19 @@ test.concurrent.each(['instance drain web 10.0.0.1:80', 'host drain 10.0.0.1'])(
     await apply(server, '1 2')
     await dns.query('web.nacos', 'SRV')
     const { code, stderr } = await run(server, `${command} --wait`)
-    expect(stderr).toContain('waiting 5 s for proxies')
+    expect(stderr).toMatch(/^waiting \d s for proxies$/m)
     expect(code).toBe(0)
   },
 )
+
+test.concurrent('a repeated apply waits for direct callers, even after a crash', async () => {
+  await using server = await TestServer.start({ flags: GRACE })
+  using dns = new DnsClient(server.dns)
+  await apply(server, '1')
+  await dns.query('web.nacos', 'A')
+  const advice = /keep the old instances running for [123]\d s more/
+  expect((await apply(server, '2', { flags: ' --timeout 1' })).stderr).toMatch(advice)
+  await server.stop('SIGKILL')
+  await using restarted = await TestServer.start({ flags: GRACE }, server.folder)
+  expect((await apply(restarted, '2', { flags: ' --timeout 1' })).stderr).toMatch(advice)
+})

@@ -10,7 +10,7 @@ import { pass } from '../bridged.ts'
 import { startClustered } from '../clustered.ts'
 
 const WEB = ref('web')
-const [OLD, NEW] = [instance('10.0.0.1'), instance('10.0.0.2')]
+const [OLD, NEW] = [instance(1), instance(2)]
 const ADDRESS = { ip: OLD.ip, port: OLD.port }
 /** The time on the peer's monotonic clock, which has nothing to do with this member's. */
 const PEER_NOW = 5_000_000

@@ -4,7 +4,13 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsConnection } from '../../../src/app/cli/service-watch/dns-connection.ts'
 import { DnsClient } from '../../support/dns-client.ts'
-import { eventually, runCairn, spawnCairn, TestServer, type CairnRunResult } from '../../support/server.ts'
+import {
+  eventually,
+  runCairn,
+  spawnCairn,
+  TestServer,
+  type CairnRunResult,
+} from '../../support/server.ts'
 
 const FILE = `[service.web]
 check = { type = "none" }

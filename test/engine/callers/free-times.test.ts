@@ -30,7 +30,11 @@ async function waitWith(reply?: (now: number) => object, upMs = 0): Promise<stri
   member.registry.commit([removal(WEB, OLD.key)])
   const fields = reply?.(Math.floor(clock.wall() / 1_000))
   if (fields) answer('name-usage', JSON.stringify({ member: 'b', since: 0, ...fields }))
-  const query = { subjects: [{ ref: WEB, address: ADDRESS }], owner: undefined, isForAnyCause: false }
+  const query = {
+    subjects: [{ ref: WEB, address: ADDRESS }],
+    owner: undefined,
+    isForAnyCause: false,
+  }
   const grant = internalGrant({ action: 'list_namespaces' })
   const { addresses, silentMembers } = await clockDriver(clock)(member.freeTimes.list(grant, query))
   return [addresses[0]?.waitsFor, ...silentMembers].join(' without ')
@@ -55,7 +59,11 @@ test('a silent member causes the grace, unless it has been gone for longer', asy
 })
 
 test.each([
-  ['a recent lookup', (now: number) => ({ rows: [[serviceNameId(WEB), now - 9, 0, []]] }), 'callers'],
+  [
+    'a recent lookup',
+    (now: number) => ({ rows: [[serviceNameId(WEB), now - 9, 0, []]] }),
+    'callers',
+  ],
   ['an old lookup', (now: number) => ({ rows: [[serviceNameId(WEB), now - 99, 0, []]] }), 'caches'],
   ['a subscriber', () => ({ subscribed: [serviceId(WEB)] }), 'callers'],
   ['nothing', () => ({}), 'caches'],

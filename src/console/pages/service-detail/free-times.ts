@@ -35,7 +35,8 @@ export function useFreeTimes(
       if (ended.signal.aborted) return
       if (times !== undefined) setAnswer({ key, times })
       const waits = times?.filter((time) => !isFree(time)).map((time) => time.freeInMs || POLL_MS)
-      if (waits?.length !== 0) timer = setTimeout(ask, Math.min(POLL_MS, ...(waits ?? [])))
+      if (waits?.length === 0) return
+      timer = setTimeout(() => void ask(), Math.min(POLL_MS, ...(waits ?? [])))
     }
     void ask()
     return () => {

@@ -19,7 +19,6 @@ import { detailTexts } from './admin-texts.ts'
 import { InstanceTags } from './instance-details.tsx'
 import { lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
 import { isFree } from './free-times.ts'
-import type { FreeTimeJson } from '../../../api/callers.ts'
 import { OverrideNote } from './override-note.tsx'
 import { instanceOwners } from './owners.tsx'
 import { describeCheckError } from '../../components/check-error-texts.ts'
@@ -62,13 +61,7 @@ export function InstanceTableRow(props: Props) {
   const lastWarning = lastInstanceWarning(service)
   // Do not suggest disabling the last instance.
   const using = lastWarning === undefined ? subscriberWarning(service, instance) : undefined
-  const free = service.freeTimes?.find(
-    ({ ip, port }) => ip === instance.ip && port === instance.port,
-  )
-  const note =
-    instance.drain === null
-      ? noteOf(instance)
-      : noteOfDrain(instance, instance.drain, free, lastWarning ?? using)
+  const note = drainNoteOf(service, instance, lastWarning ?? using) ?? noteOf(instance)
   const disabledReason = readOnlyReason(mayWrite)
   const offlineUntil = offlineUntilOf(instance)
   const hasMore = note !== undefined || offlineUntil !== undefined || details !== false
@@ -346,13 +339,16 @@ function noteOf(instance: InstanceJson) {
   return { variant: isConflict ? 'bad' : '', text: answerReasonTexts()[excluded] }
 }
 
-function noteOfDrain(
+/** Returns undefined unless the instance is drained. */
+function drainNoteOf(
+  { freeTimes }: ServiceWithSubscribers,
   instance: InstanceJson,
-  { outAt, clearAt }: NonNullable<InstanceJson['drain']>,
-  free: FreeTimeJson | undefined,
   /** The reason why stopping the instance is not yet safe, if any. */
   warning: string | undefined,
 ) {
+  if (instance.drain === null) return undefined
+  const { outAt, clearAt } = instance.drain
+  const free = freeTimes?.find(({ ip, port }) => ip === instance.ip && port === instance.port)
   const texts = drainTexts()
   if (free !== undefined && isFree(free)) {
     if (warning !== undefined) return { variant: 'warn', text: `${texts.cachesExpired} ${warning}` }

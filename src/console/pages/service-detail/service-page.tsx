@@ -58,10 +58,9 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
     { ...serviceId, limit: CALLERS_SHOWN },
     CALLERS_POLL_MS,
   )
+  const drained = (query.value?.instances ?? []).filter(({ drain }) => drain !== null)
   const freeTimes = useFreeTimes(
-    (query.value?.instances ?? [])
-      .filter(({ drain }) => drain !== null)
-      .map(({ ip, port, drain }) => ({ ...serviceId, ip, port, drain })),
+    Array.from(drained, ({ ip, port, drain }) => ({ ...serviceId, ip, port, drain })),
   )
   const service = useMemo(
     () => query.value && { ...query.value, users: subscribers.value, freeTimes },

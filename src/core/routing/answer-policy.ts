@@ -82,8 +82,10 @@ export function configuredLocality(service: PolicySubject, policy: AnswerPolicy)
 
 /** The time within which HAProxy, nginx and `cairn service watch` follow a change in DNS. */
 export const PROXY_DELAY_MS = 5_000
+/** A name has a proxy if it had an SRV lookup within this time. */
+export const SRV_RECENT_MS = 60_000
 
-/** Spring Cloud keeps a list for 35 s. The JVM keeps an address for 30 s, as HAProxy does a last one. */
+/** Spring Cloud keeps a list for 35 s, the JVM an address for 30 s, and HAProxy a last one too. */
 export const DEFAULT_GRACE_MS = 35_000
 
 /** Returns how long a service's callers may keep an address. Falls back to the server's setting. */

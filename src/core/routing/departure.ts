@@ -29,6 +29,11 @@ export interface Endpoint {
   readonly port: number
 }
 
+/** An address that the other registry of a bridge offers to its clients. */
+export interface RemoteOffer extends Endpoint {
+  readonly bridge: string
+}
+
 /** Members save and exchange this type. In memory, its times are those of the monotonic clock. */
 export interface Departure extends Endpoint {
   readonly list: ListName
@@ -136,12 +141,12 @@ export function findDeparted(
  * Returns a test for the departures that a change of the service's definition explains. A release
  * waits for these, but not for a crash, a client that has deregistered, or somebody's drain.
  *
- * | The address now has                                   | The definition took it out    |
- * |-------------------------------------------------------|-------------------------------|
- * | no instance                                           | if the last one was persistent |
- * | an unhealthy instance, or one of another data centre  | no                            |
- * | an instance that the routing excludes                 | yes                           |
- * | a persistent instance that is offline or has weight 0 | unless it is drained          |
+ * | The address now has                                   | The definition took it out |
+ * |-------------------------------------------------------|----------------------------|
+ * | no instance                                           | if it was persistent       |
+ * | an unhealthy instance, or one of another data centre  | no                         |
+ * | an instance that the routing excludes                 | yes                        |
+ * | a persistent instance that is offline or has weight 0 | unless it is drained       |
  */
 export function createDefinitionTest(
   service: RegistryService,

@@ -14,8 +14,7 @@
  *
  * A grace that is shorter than the proxies' time never shortens their wait.
  */
-import { SRV_RECENT_MS } from '../dns/callers/lookup-times.ts'
-import { PROXY_DELAY_MS } from './answer-policy.ts'
+import { PROXY_DELAY_MS, SRV_RECENT_MS } from './answer-policy.ts'
 import type { Departure } from './departure.ts'
 
 export interface FreeTime {

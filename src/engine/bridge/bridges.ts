@@ -1,5 +1,5 @@
 import { isDisabled } from '../../core/routing/instance-status.ts'
-import type { RemoteOffer } from '../callers/departure-reports.ts'
+import type { RemoteOffer } from '../../core/routing/departure.ts'
 import type { ConfigRef } from '../../core/config/state.ts'
 import type { RegistryChange, AppliedChange } from '../../core/registry/changes.ts'
 import type { BridgeName } from '../../core/registry/ids.ts'

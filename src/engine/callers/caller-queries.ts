@@ -1,7 +1,7 @@
 import { extraNameRef } from '../../core/dns/compile/name-claims.ts'
 import { findFileSets, listFileNames } from '../../core/dns/stored/file-records.ts'
 import { listServedSets, observedNameOf } from '../../core/dns/stored/record-tree.ts'
-import { SRV_RECENT_MS } from '../../core/dns/callers/lookup-times.ts'
+import { SRV_RECENT_MS } from '../../core/routing/answer-policy.ts'
 import { arrivalIdOf, type NameId } from '../../core/dns/table/name-id.ts'
 import type { BlindSpots, Caller, Observation, UsedName } from '../../core/dns/callers/name-use.ts'
 import { CLIENT_SECONDS } from '../../core/dns/callers/caller-table.ts'

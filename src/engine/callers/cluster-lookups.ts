@@ -261,7 +261,7 @@ function intersect(replies: readonly LookupsReply[], now: number): MemberObserva
   }
 }
 
-/** A report is dated `now`, which is after it was made. Its times can thus be late, but not early. */
+/** A report is dated `now`, after it was made. Its times can thus be late, but not early. */
 function parseReply(text: string, now: number): LookupsReply {
   const json = parseRecordJson(text)
   const { member, rows, hasMore, subscribed, report } = json

@@ -8,8 +8,8 @@
  * the address, and so must not count. A departure that somebody may depend on is saved, so that a
  * restart does not end its wait.
  */
-import { SRV_RECENT_MS } from '../../core/dns/callers/lookup-times.ts'
 import { lowWordOf, serviceNameId } from '../../core/dns/table/name-id.ts'
+import type { AppliedChange } from '../../core/registry/changes.ts'
 import { isJavaClient } from '../../core/registry/clients.ts'
 import {
   emptyService,
@@ -23,6 +23,7 @@ import { readServiceKey, serviceRecordKey } from '../../core/registry/storage-fo
 import {
   configuredGraceMs,
   PROXY_DELAY_MS,
+  SRV_RECENT_MS,
   type AnswerPolicy,
 } from '../../core/routing/answer-policy.ts'
 import {
@@ -44,15 +45,15 @@ import { tryParse } from '../../kernel/try-parse.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { ServiceSubscriptions } from '../push/subscriptions.ts'
 import type { Registry } from '../registry/registry.ts'
-import { clearsAfterMs, type DrainSchedule } from '../rules/drain-schedule.ts'
 import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 
 /** A comparison reads the whole service, so the commits of this time share one. */
 const BATCH_MS = millis(250)
-/** How often old departures are dropped. Each is kept this much longer, for a wait's last request. */
+/** How often old departures are dropped. Each is kept that much longer, for a last request. */
 const SWEEP_MS = millis(10_000)
 /** Beyond this number of departures, the services that lost an address longest ago are dropped. */
 const DEPARTURES_MAX = 100_000
+const SETTINGS = ''
 /** The prefix of the keys in the member's local store. */
 const KEY_PREFIX = 'status/departures/'
 
@@ -71,6 +72,8 @@ interface Change {
   readonly before: RegistryService
   readonly after: RegistryService
   readonly changedAt: number
+  /** What these commits have written: instance keys, and `SETTINGS` for the service itself. */
+  readonly written: Set<string>
 }
 
 export interface DepartureLogDeps extends Pick<
@@ -79,7 +82,10 @@ export interface DepartureLogDeps extends Pick<
 > {
   readonly registry: Pick<Registry, 'snapshot' | 'onCommit'>
   readonly subscriptions: Pick<ServiceSubscriptions, 'subscribersOf'>
-  readonly drains: Pick<DrainSchedule, 'cachedMs'>
+  readonly drains: {
+    cachedMs(service: RegistryService): number
+    clearsAfterMs(ttlMs: number): number
+  }
   readonly answers: AnswerPolicy
   readonly failOpen: boolean
 }
@@ -93,7 +99,10 @@ export class DepartureLog implements Disposable {
   /** The IDs of the services that have an entry in the local store. */
   readonly #saved = new Set<string>()
   #size = 0
-  #changes = new Map<string, Change>()
+  /** By `serviceId`, the change to which a further commit is added. */
+  readonly #open = new Map<string, Change>()
+  /** The earlier changes of the present batch. */
+  #closed: Change[] = []
   /** Resolves when the batches that have begun are recorded. */
   #recording: Promise<void> = Promise.resolve()
   #batchTimer: Disposable | undefined
@@ -111,11 +120,8 @@ export class DepartureLog implements Disposable {
     this.startedAt = clock.now()
     let before = registry.snapshot
     registry.onCommit((changes) => {
-      let last: ServiceRef | undefined
-      for (const { ref } of changes) {
-        if (ref !== last) this.#noteChange(ref, before)
-        last = ref
-      }
+      for (const ofService of Map.groupBy(changes, ({ ref }) => serviceId(ref)).values())
+        this.#noteChanges(ofService, before)
       before = registry.snapshot
     })
   }
@@ -143,9 +149,10 @@ export class DepartureLog implements Disposable {
     const { zones, clock } = this.#deps
     this.#batchTimer?.[Symbol.dispose]()
     this.#batchTimer = undefined
-    if (this.#changes.size === 0) return this.#recording
-    const changes = [...this.#changes.values()]
-    this.#changes = new Map()
+    const changes = [...this.#closed, ...this.#open.values()]
+    if (changes.length === 0) return this.#recording
+    this.#closed = []
+    this.#open.clear()
     const record = async (): Promise<void> => {
       await zones.whenPublished?.('all')
       await runSliced(
@@ -173,14 +180,27 @@ export class DepartureLog implements Disposable {
     this.#sweepTimer?.[Symbol.dispose]()
   }
 
-  #noteChange(ref: ServiceRef, snapshotBefore: Snapshot): void {
+  /**
+   * Adds one commit's changes of a service to the batch. A commit that writes something for the
+   * second time begins a new comparison. Otherwise an instance could come and go unnoticed.
+   */
+  #noteChanges(changes: readonly AppliedChange[], snapshotBefore: Snapshot): void {
     const { registry, clock } = this.#deps
+    const ref = changes[0]?.ref
+    if (ref === undefined || this.#isStopped) return
     const id = serviceId(ref)
-    const change = this.#changes.get(id)
-    const before = change?.before ?? findService(snapshotBefore, ref)
-    if (before === undefined || before.instances.size === 0 || this.#isStopped) return
+    const keys = changes.map(writtenBy)
+    let open = this.#open.get(id)
+    if (open !== undefined && keys.some((key) => open?.written.has(key))) {
+      this.#closed.push(open)
+      open = undefined
+    }
+    const before = open?.before ?? findService(snapshotBefore, ref) ?? emptyService(ref)
+    if (before.instances.size === 0) return void this.#open.delete(id)
     const after = findService(registry.snapshot, ref) ?? emptyService(ref)
-    this.#changes.set(id, { before, after, changedAt: clock.now() })
+    const written = open?.written ?? new Set()
+    for (const key of keys) written.add(key)
+    this.#open.set(id, { before, after, changedAt: clock.now(), written })
     this.#batchTimer ??= clock.after(BATCH_MS, () => void this.settle())
   }
 
@@ -225,7 +245,7 @@ export class DepartureLog implements Disposable {
         isPersistent: instance.kind === 'persistent',
         isLast,
         leftAt: changedAt,
-        clearAt: scheduledAt > changedAt ? scheduledAt : changedAt + clearsAfterMs(ttlMs),
+        clearAt: scheduledAt > changedAt ? scheduledAt : changedAt + drains.clearsAfterMs(ttlMs),
         handedOutAt: couldReturnIt ? lookedUpAt + fromWall + ttlMs : undefined,
         hasProxy,
       }
@@ -300,6 +320,11 @@ export class DepartureLog implements Disposable {
     this.#sweepTimer?.[Symbol.dispose]()
     this.#sweepTimer = undefined
   }
+}
+
+function writtenBy(change: AppliedChange): string {
+  if (change.kind === 'instance_put') return change.after.key
+  return change.kind === 'instance_removed' ? change.key : SETTINGS
 }
 
 /**

@@ -5,20 +5,16 @@ import {
   parseDepartures,
   shiftDeparture,
   type Departure,
-  type Endpoint,
+  type RemoteOffer,
 } from '../../core/routing/departure.ts'
 import { asObject, asObjects, asString, asStrings } from '../../kernel/json.ts'
 import { tryParse } from '../../kernel/try-parse.ts'
-
-/** An address that Cairn's Nacos clients do not get, but those of a bridge's registry do. */
-export interface RemoteOffer extends Endpoint {
-  readonly bridge: string
-}
 
 export interface ServiceReport {
   /** The `serviceRecordKey`. */
   readonly key: string
   readonly departures: readonly Departure[]
+  /** Only the addresses that Cairn's own Nacos clients do not get. */
   readonly offers: readonly RemoteOffer[]
 }
 

@@ -34,20 +34,20 @@ import {
   ServedAddresses,
   type Departure,
   type Endpoint,
+  type RemoteOffer,
 } from '../../core/routing/departure.ts'
 import { findFreeTime, withUnknownLookups, type FreeTime } from '../../core/routing/free-time.ts'
 import { outOfCachesAt } from '../../core/routing/instance-status.ts'
 import { CairnError, ignore } from '../../kernel/errors.ts'
 import type { ListNamespaces } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
-import type { Bridges } from '../bridge/bridges.ts'
 import type { Membership } from '../cluster/membership.ts'
 import type { EnginePorts } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { mapInSteps, runSliced } from '../time/run-sliced.ts'
 import type { ClusterLookups, CollectedLookups } from './cluster-lookups.ts'
 import type { DepartureLog } from './departure-log.ts'
-import type { DepartureReport, RemoteOffer, ServiceReport } from './departure-reports.ts'
+import type { DepartureReport, ServiceReport } from './departure-reports.ts'
 import { mergeRows } from './name-use-reader.ts'
 
 export interface FreeTimeQuery {
@@ -77,7 +77,7 @@ interface Deps extends Pick<EnginePorts, 'clock' | 'copy'> {
   readonly registry: Pick<Registry, 'snapshot' | 'load'>
   readonly log: DepartureLog
   readonly lookups: ClusterLookups
-  readonly bridges: Pick<Bridges, 'listOffered'>
+  readonly bridges: { listOffered(service: RegistryService): readonly RemoteOffer[] }
   readonly membership: Pick<Membership, 'members'> | undefined
   readonly answers: AnswerPolicy
   readonly failOpen: boolean

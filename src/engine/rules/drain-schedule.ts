@@ -80,6 +80,11 @@ export class DrainSchedule implements Disposable {
     return Math.max(longestTtl(service, this.#policy) * 1_000, this.#cachedMs(service.ref))
   }
 
+  /** Returns the time that an instance needs to leave all caches, if it leaves without a drain. */
+  clearsAfterMs(ttlMs: number): number {
+    return ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
+  }
+
   #onCommit(changes: readonly AppliedChange[]): void {
     for (const change of changes) {
       if (change.kind === 'instance_put') this.#schedule(change)
@@ -143,11 +148,6 @@ export class DrainSchedule implements Disposable {
     const after = withInstanceFields(before, { drain }, wall)
     this.#registry.commit([{ kind: 'instance_put', ref, after, reason: 'drained' }])
   }
-}
-
-/** Returns the time that an instance needs to leave all DNS caches, if it leaves without a drain. */
-export function clearsAfterMs(ttlMs: number): number {
-  return ttlMs + PROPAGATION_MS + (ttlMs > 0 ? ROUNDING_MS : 0)
 }
 
 /**

@@ -72,6 +72,7 @@ test('a namespace has a TTL, a number of answers, or both', () => {
   expect(answerPolicy(settings, listNamespacePolicies(settings, index))).toEqual({
     sites: new Set(),
     ttl: 2,
+    graceMs: 35_000,
     answers: 0,
     locality: 'prefer',
     namespaces: new Map([

@@ -1,6 +1,6 @@
 /**
  * The last part of every `--wait` that takes traffic away: waits until the server says that the
- * instances are free. The command computes no time itself, so a repeated one waits for what is left.
+ * instances are free. The command computes no time, so a repeated one waits for what is left.
  *
  * The first response fixes the addresses, so that other people's later changes cannot prolong the
  * wait. The command then keeps asking for those, because a time can grow after a stall, and shrink

@@ -23,7 +23,8 @@ export async function adviseOnPrimarySessions(
   const { serviceName = '', ip = '', port = '' } = instance
   const checks = await callRoute(url, 'GET /instance/checks', instance).catch(ignore)
   const statement = SESSION_ENDERS.get(checks?.checker ?? '')
-  const fact = `${formatAddress(ip, port)} is the primary of ${serviceName}, and open sessions keep using it`
+  const fact = `${formatAddress(ip, port)} is the primary of ${serviceName}`
   const step = `after you demote it, end them${statement === undefined ? '' : ` with ${statement}`}`
-  writeStderr(`${sanitizeForTerminal(fact)}; ${step}\nsee docs/services/database-failover.md\n`)
+  writeStderr(`${sanitizeForTerminal(fact)}, and open sessions keep using it; ${step}\n`)
+  writeStderr('see docs/services/database-failover.md\n')
 }

@@ -26,7 +26,7 @@ import type { UnitArgs } from './usage.ts'
 
 /**
  * Measured from the start of the process, and below the unit's `TimeoutStopSec` of 100 s. It has
- * room for the default grace twice: that of a host which stops at the same time, and the unit's own.
+ * room for the default grace twice: that of a host which stops at the same time, and its own.
  */
 const STOP_DEADLINE_MS = 28_000 + 2 * DEFAULT_GRACE_MS
 /** Enough for a member to notice that it has lost its quorum, and for another to take over. */

@@ -12,9 +12,6 @@
 /** With 1,000 names in use, one idle name in 260 shares its slot with one of them. */
 const SLOTS = 1 << 18
 
-/** A name has a proxy if it had an SRV lookup within this time. */
-export const SRV_RECENT_MS = 60_000
-
 export function createLookupTimesMemory(): SharedArrayBuffer {
   return new SharedArrayBuffer(4 * SLOTS)
 }

@@ -35,7 +35,7 @@ async function send(request: string, form: Record<string, string>): Promise<stri
 async function apply(instances: readonly (number | object)[], policy: object = {}): Promise<void> {
   const addresses = instances.map((one) => (typeof one === 'number' ? `10.0.0.${one}:80` : one))
   const definition = JSON.stringify({ instances: addresses, check: { type: 'none' }, ...policy })
-  const form = { serviceName: 'web', owner: 'git', definition, accept: 'web.nacos' }
+  const form = { serviceName: 'web', owner: 'git', prune: 'true', definition, accept: 'web.nacos' }
   await send('PUT /cairn/v1/service/definition', form)
 }
 

@@ -55,7 +55,9 @@ test('a drain names the instances that list its host by name, and --wait fails',
 
   expect(await drain('web01.lan')).not.toContain('warning')
   http.clock.pass(5_000)
-  expect(await drain('10.0.0.1', 'wait')).toMatch(/the host has expired from DNS caches\n=> 0$/)
+  expect(await drain('10.0.0.1', 'wait')).toMatch(
+    /the host has expired from DNS caches\nstop .*\n=> 0$/,
+  )
 })
 
 test('the drain of a name reports its addresses, and so does an unlisted address', async () => {

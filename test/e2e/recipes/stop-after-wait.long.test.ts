@@ -69,7 +69,7 @@ test.concurrent('a wait fails if somebody gives the traffic back', async () => {
   await eventually(() => expect(stderr).toContain('for callers'))
   await run(server, 'service set web split=v=2:5')
   expect(await closed).toEqual([1, null])
-  expect(stderr).toContain('traffic has returned to web 10.0.0.2:80')
+  expect(stderr).toMatch(/traffic has returned to \S*web 10.0.0.2:80/)
 })
 
 test.concurrent('an address lookup of cairn service watch counts as that of a proxy', async () => {

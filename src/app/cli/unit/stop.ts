@@ -36,7 +36,7 @@ const FAILOVER_TIMEOUT_MS = 10_000
  * the start of the process, or from the end of that host's grace.
  */
 const REPLACEMENT_WAIT_MS = 10_000 + PROXY_DELAY_MS
-/** The longest wait for another host's grace, after which the unit's own still fits its deadline. */
+/** The longest wait for another host's grace, after which the unit's own still fits. */
 const OTHER_GRACE_MAX_MS = DEFAULT_GRACE_MS + 3_000
 const REPLACEMENT_POLL_MS = 250
 const SYSTEMCTL_TIMEOUT_MS = 2_000

@@ -38,7 +38,7 @@ export function useRiskPreview(request: () => Promise<RiskPreview>): RiskPreview
   return preview
 }
 
-export function hasRisks({ risks = [], unlistedRisks = 0, hasFailed }: RiskPreview): boolean {
+function hasRisks({ risks = [], unlistedRisks = 0, hasFailed }: RiskPreview): boolean {
   return hasFailed === true || risks.length + unlistedRisks > 0
 }
 

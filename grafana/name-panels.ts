@@ -16,6 +16,7 @@ const LEVELS: Labels = {
 /** The reasons that need no words of their own appear as their codes. */
 const REASONS: Partial<Record<StatusReason, readonly [string]>> = {
   some_unhealthy: ['Some instances are unhealthy'],
+  below_min_healthy: ['Fewer instances than min_healthy'],
   all_draining: ['All instances are draining'],
   fallback: ['A fallback route answers'],
   zero_share: ['A version at 0% answers'],

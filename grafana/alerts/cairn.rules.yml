@@ -176,6 +176,7 @@ groups:
             {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
             {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is degraded:
             {{- if $labels.subject }} the instance {{ $labels.subject }} is unhealthy
+            {{- else if eq $labels.reason "below_min_healthy" }} fewer healthy instances get traffic than min_healthy requires
             {{- else if eq $labels.reason "site_on_canary" }} a canary gets all lookups of a site
             {{- else if eq $labels.reason "fallback" }} a fallback step of the route answers
             {{- else if eq $labels.reason "zero_share" }} a version that the split gives 0% gets all lookups

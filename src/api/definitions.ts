@@ -24,6 +24,12 @@ export interface ServicePlanJson {
   readonly movedNames?: readonly string[] | undefined
   /** The addresses that stay unhealthy, because the change turns off the check that they fail. */
   readonly leftUnhealthy?: readonly string[] | undefined
+  /** The added instances that get traffic once they are healthy. */
+  readonly addedToTraffic?: readonly string[] | undefined
+  /** The added instances that only the names in `zeroShareNames` return. */
+  readonly addedAtZeroShare?: readonly string[] | undefined
+  /** The labels of the extra names whose instances have a share of 0%. */
+  readonly zeroShareNames?: readonly string[] | undefined
   /** The instances that were applied without an owner, and that the definition omits. */
   readonly unlisted?: readonly string[] | undefined
   /** Milliseconds until the instances that the change took out have expired from DNS caches. */
@@ -43,6 +49,8 @@ export interface ReleasedServiceJson {
    * does not route by role is taken to be complete.
    */
   readonly prune?: boolean | undefined
+  /** Whether to remove the instances that the plan has reported as `unlisted`. */
+  readonly removeUnlisted?: boolean | undefined
 }
 
 export interface ReleaseBody {

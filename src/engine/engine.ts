@@ -54,6 +54,7 @@ import { BridgeSubscribers } from './queries/bridge-subscribers.ts'
 import { CheckTrials } from './health/check-trials.ts'
 import { Guard } from './guard/guard.ts'
 import { Releases } from './releases/releases.ts'
+import { WaitingApplies } from './releases/waiting-applies.ts'
 import { GuardedChanges } from './releases/guarded-changes.ts'
 import { CheckTests } from './naming/check-tests.ts'
 import { createQueries, type Queries, type QuerySettings } from './queries/queries.ts'
@@ -103,6 +104,7 @@ export interface Engine extends Disposable, Queries, AuthComponents {
   readonly instanceDrains: InstanceDrains
   readonly hostDrains: HostDrains
   readonly returnChecks: ReturnChecks
+  readonly trials: CheckTrials
   readonly catalog: Catalog
   readonly contents: ContentValidator
   readonly namespaces: Namespaces
@@ -447,6 +449,7 @@ export function createEngine(
     primaries,
     ruleBook: book,
     ruleEnds,
+    failOpen: settings.answers?.failOpen ?? true,
   })
   const trials = new CheckTrials({ probes, clock, queries: cluster?.queries })
   const returnChecks = new ReturnChecks({ registry, trials, health, clock })
@@ -472,12 +475,15 @@ export function createEngine(
     instanceDrains: new InstanceDrains({ rules, naming, clock }),
     hostDrains,
     returnChecks,
+    trials,
     metadataEdits,
     releases,
     guardedChanges: new GuardedChanges({
       ...changeDeps,
+      zones: ports.zones,
       releases,
       definitions,
+      waitingApplies: new WaitingApplies(cluster?.queries),
       hostDrains,
       returnChecks,
       namespaces,

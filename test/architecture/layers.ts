@@ -149,14 +149,21 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
     'forward',
     'answer',
   ),
-  'src/core/risks/': {
-    imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/problems/list-names.ts'],
-  },
-  'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
-  'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/health/restart.ts'] },
   'src/core/nacos/': {
     imports: [KERNEL, REGISTRY, ROUTING, 'src/core/cluster/', 'src/core/config/'],
   },
+  'src/core/risks/': {
+    imports: [
+      KERNEL,
+      REGISTRY,
+      ROUTING,
+      DNS,
+      'src/core/nacos/client-list.ts',
+      'src/core/problems/list-names.ts',
+    ],
+  },
+  'src/core/history/': { imports: [KERNEL, REGISTRY, ROUTING, DNS] },
+  'src/core/notify/': { imports: [KERNEL, REGISTRY, ROUTING, DNS, 'src/core/health/restart.ts'] },
   'src/core/releases/': {
     imports: [
       KERNEL,
@@ -208,7 +215,10 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/notify/': engine('auth', 'cluster'),
   'src/engine/guard/': engine('auth'),
   'src/engine/records/': engine('auth', 'cluster', 'guard'),
-  'src/engine/name-status/': { ...engine('push', 'health', 'cluster'), types: [API] },
+  'src/engine/name-status/': {
+    ...engine('push', 'health', 'cluster'),
+    types: [API, 'src/engine/rules/'],
+  },
   'src/engine/history/': {
     ...engine('auth', 'config', 'cluster', 'notify', 'name-status'),
     types: [API, 'src/engine/roles/', 'src/engine/records/'],
@@ -217,6 +227,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
   'src/engine/risks/': engine('auth', 'namespaces', 'rules', 'records', 'callers'),
   'src/engine/releases/': engine(
     'auth',
+    'cluster',
     'namespaces',
     'health',
     'naming',

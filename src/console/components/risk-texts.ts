@@ -10,6 +10,15 @@ type TrialSentences = Readonly<
 const ENGLISH: Sentences = {
   no_healthy_instance: ({ name, target }) =>
     `${target ? `${name}, an alias of ${target},` : name} would have no healthy instance.`,
+  no_address: ({ name, site }) =>
+    `${name} would have no address${site ? ` for clients in ${site}` : ''}. ` +
+    'It now returns unhealthy instances, which may work if only their check is wrong.',
+  below_min_healthy: ({ name, healthy, required }) =>
+    `${name} requires ${required} healthy instances in traffic, and would have ${healthy}.`,
+  part_unserved: ({ name }) => `${name} would have no healthy instance.`,
+  subscriber_unserved: ({ name, clusters = [], subscribers = [] }) =>
+    `${name} would have no healthy instance in the cluster ${clusters.join(', ')}. ` +
+    `These Nacos clients subscribe to only that: ${subscribers.join(', ')}.`,
   empty_share: ({ name, selector, percent }) =>
     `The ${percent}% of ${name} for ${selector === '*' ? 'the rest' : selector} ` +
     'would have no healthy instance.',
@@ -63,6 +72,15 @@ const ENGLISH: Sentences = {
 const CHINESE: Sentences = {
   no_healthy_instance: ({ name, target }) =>
     `${name}${target ? `（${target} 的别名）` : ' '}将没有健康实例。`,
+  no_address: ({ name, site }) =>
+    `${site ? `${site} 的客户端将解析不到 ${name} 的` : `${name} 将没有`}任何地址。` +
+    '它目前返回不健康的实例；如果只是检查配置有误，这些实例仍可正常服务。',
+  below_min_healthy: ({ name, healthy, required }) =>
+    `${name} 要求至少 ${required} 个健康实例接收流量，变更后将只有 ${healthy} 个。`,
+  part_unserved: ({ name }) => `${name} 将没有健康实例。`,
+  subscriber_unserved: ({ name, clusters = [], subscribers = [] }) =>
+    `${name} 在集群 ${clusters.join('、')} 中将没有健康实例。` +
+    `以下 Nacos 客户端只订阅该集群：${subscribers.join('、')}。`,
   empty_share: ({ name, selector, percent }) =>
     `${name} 分给 ${selector === '*' ? '其余实例' : selector} 的 ${percent}% 将没有健康实例。`,
   site_unserved: ({ name, site }) => `${site} 的客户端将解析不到 ${name} 的健康实例。`,
@@ -127,6 +145,8 @@ export const riskTexts = defineTexts(
     title: 'This change has risks',
     proceed: 'Continue anyway',
     kinds: ENGLISH,
+    failedReceivers: (addresses: readonly string[]) =>
+      `These instances have just failed a check: ${addresses.join(', ')}.`,
     more: (count: number) => `Further risks: ${number(count)}.`,
     unobserved: (count: number) =>
       `Names whose use in the last 24 hours is unknown: ${number(count)}.`,
@@ -154,6 +174,7 @@ export const riskTexts = defineTexts(
     title: '此变更存在风险',
     proceed: '仍然继续',
     kinds: CHINESE,
+    failedReceivers: (addresses) => `以下实例刚刚未通过检查：${addresses.join('、')}。`,
     more: (count) => `另有 ${number(count)} 项风险。`,
     unobserved: (count) => `有 ${number(count)} 个域名在过去 24 小时内的使用情况未知。`,
     unchecked: (count) => `有 ${number(count)} 个域名未与上游服务器比对。`,

@@ -77,7 +77,8 @@ export function describeRisks(
   const { risks = [], unlistedRisks = 0, unobservedNames = 0, uncheckedNames = 0 } = preview
   const shown = risks.slice(0, SHOWN_MAX).map((risk) => {
     const lastLookup = [risk.lastAskedAt && shortTime(risk.lastAskedAt, false), risk.lastClient]
-    return texts.kinds[risk.kind](risk, lastLookup.filter(Boolean).join(', '))
+    const harm = texts.kinds[risk.kind](risk, lastLookup.filter(Boolean).join(', '))
+    return risk.failedReceivers ? `${harm} ${texts.failedReceivers(risk.failedReceivers)}` : harm
   })
   const more = risks.length - shown.length + unlistedRisks
   const unchecked = uncheckedNames + (preview.uncheckedZones?.length ?? 0)

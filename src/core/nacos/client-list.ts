@@ -77,6 +77,22 @@ export function encodeClientHosts(
   return { hosts, isProtectedNow }
 }
 
+/** Returns the instances to which a subscriber with this filter sends requests. */
+export function listUsableInstances(
+  service: RegistryService,
+  clusters: InstanceListQuery['clusters'],
+  failOpen: boolean,
+): readonly ListedInstance[] {
+  const query = { ref: service.ref, clusters, clustersText: '', healthyOnly: false, failOpen }
+  const { instances, isProtectedNow } = isRouted(service, query)
+    ? selectRouted(service, query)
+    : selectRegistered(service, query, 'grpc')
+  return instances.filter(
+    (each) =>
+      isOfferedToClients(each) && each.weight > 0 && isReportedHealthy(each, isProtectedNow),
+  )
+}
+
 /**
  * Selects instances as Nacos does. Nacos 1.x counts disabled instances towards the ratio and
  * protects every service, while later versions protect only a service that was created or updated

@@ -135,7 +135,7 @@ export function listQueryOf(
   return { ref, clusters: parseClusters(clustersText), clustersText, healthyOnly }
 }
 
-function parseClusters(text: string): ReadonlySet<ClusterName> {
+export function parseClusters(text: string): ReadonlySet<ClusterName> {
   if (text === '') return ALL_CLUSTERS
   const clusters = new Set<ClusterName>()
   for (const piece of text.split(',')) {

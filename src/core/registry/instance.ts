@@ -187,6 +187,11 @@ export interface Instance {
    * Set if `cairn apply` has added the instance without an owner. A later file may then omit it.
    */
   readonly isApplied?: true | undefined
+  /**
+   * Set if the instance has replaced the last ones of a name that failed open. Fail-open then
+   * returns it even while it is pending (`core/releases/stand-ins.ts`).
+   */
+  readonly standsIn?: true | undefined
 }
 
 /**
@@ -304,6 +309,7 @@ export function hasSameRouting(a: Instance, b: Instance): boolean {
     a.down === b.down &&
     a.failure === b.failure &&
     a.pending === b.pending &&
+    a.standsIn === b.standsIn &&
     a.healthSaid === b.healthSaid &&
     a.drain === b.drain &&
     a.yields === b.yields &&

@@ -71,6 +71,29 @@ const LOCALITY: ValueType<LocalityMode> = {
   parse: (text) => LOCALITY_MODES.find((mode) => mode === text),
 }
 
+/** A number of instances, or a percentage of them. */
+export interface Minimum {
+  readonly value: number
+  readonly isPercentage: boolean
+}
+
+const MINIMUM_TEXT = /^(?:\d{1,5}|(?:[1-9]?\d|100)%)$/
+const MINIMUM: ValueType<Minimum> = {
+  form: 'scalar',
+  expected: 'a number of instances, or a percentage such as "50%"',
+  example: '50%',
+  schema: {
+    type: ['integer', 'string'],
+    minimum: 0,
+    maximum: 99_999,
+    pattern: MINIMUM_TEXT.source,
+  },
+  parse(text) {
+    if (!MINIMUM_TEXT.test(text)) return undefined
+    return { value: Number.parseInt(text, 10), isPercentage: text.endsWith('%') }
+  },
+}
+
 const ROUTE: ValueType<never> = {
   form: 'route',
   expected: 'selectors separated by ;',
@@ -91,6 +114,7 @@ type PolicyKeys = {
   readonly answers: PolicyKey<number>
   readonly locality: PolicyKey<LocalityMode>
   readonly fail_open: PolicyKey<boolean>
+  readonly min_healthy: PolicyKey<Minimum>
   readonly cname: PolicyKey<boolean>
   readonly ipv6: PolicyKey<boolean>
   readonly route: PolicyKey
@@ -109,6 +133,10 @@ export const POLICY_KEYS: PolicyKeys = {
   answers: row('dns.answers', COUNT, 'maximum number of instances in an answer'),
   locality: row('dns.locality', LOCALITY, 'preference for instances near the client'),
   fail_open: row('dns.fail_open', BOOLEAN, 'return unhealthy instances if none is healthy'),
+  min_healthy: {
+    ...row('dns.min_healthy', MINIMUM, 'fewest healthy instances that a change may leave'),
+    since: 10,
+  },
   cname: row('dns.cname', BOOLEAN, 'allow a CNAME even if the service has addresses'),
   ipv6: row('dns.ipv6', BOOLEAN, "add the instances' IPv6 metadata to AAAA answers"),
   route: row('dns.route', ROUTE, 'instances to return, in order of preference'),

@@ -32,7 +32,8 @@ export function isProtected(healthy: number, total: number, protectThreshold: nu
 export function isReportedHealthy(instance: ListedInstance, isProtectedNow: boolean): boolean {
   if (instance.healthy) return true
   if (instance.isBarred === true) return false
-  return isProtectedNow && instance.failure !== 'read_only' && instance.pending !== true
+  const isUntried = instance.pending === true && instance.standsIn !== true
+  return isProtectedNow && instance.failure !== 'read_only' && !isUntried
 }
 
 /**

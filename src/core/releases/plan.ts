@@ -26,7 +26,7 @@ import {
 } from './policy.ts'
 import { declaredSplitOf, SPLIT_POLICY_KEY } from './overruled-split.ts'
 import { checkNotes } from './check-notes.ts'
-import { withoutDrains } from '../registry/rules/apply-rules.ts'
+import { isHostDrained, withoutDrains } from '../registry/rules/apply-rules.ts'
 import { formatScopedCommand } from '../../kernel/command-line.ts'
 
 /** Maximum stored size of a service's owners in characters, because they share one record. */
@@ -49,6 +49,8 @@ export interface DefinitionRequest {
    * taken to be complete, because its servers come and go by their own steps.
    */
   readonly isPrune: boolean | undefined
+  /** True if the user has agreed to remove the instances of `Plan.unlisted`. */
+  readonly removesUnlisted?: boolean | undefined
   /** True to keep the extra names that the definition omits, until another service has them. */
   readonly keepsNames?: boolean
   /** Whether to take over conflicting instances and policy from other owners. */
@@ -74,7 +76,7 @@ export interface Difference {
 }
 
 /** The fields that a definition sets on an instance. */
-type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled'>
+type InstanceFields = Omit<InstanceDefinition, 'enabled'> & Pick<Instance, 'enabled' | 'standsIn'>
 
 export interface InstancePut {
   readonly before: Instance | undefined
@@ -92,7 +94,10 @@ export interface Plan {
   /** Those settings without the pruned policy. Undefined if pruning changes nothing. */
   readonly settingsAfterPruning: ServiceSettings | undefined
   readonly differences: readonly Difference[]
-  /** The instances that were applied without an owner, and that a complete definition omits. */
+  /**
+   * The instances that were applied without an owner, and that a complete definition omits. An
+   * owner's definition has them only the first time, because they may be its own deleted lines.
+   */
   readonly unlisted: readonly string[]
   /** Describes each object that was left alone although it differs from the definition. */
   readonly notes: readonly string[]
@@ -112,20 +117,26 @@ export function finalSettingsOf(plan: Plan): ServiceSettings | undefined {
   return plan.settingsAfterPruning ?? plan.settingsWithPolicy
 }
 
+/** Returns the write that leaves an instance's fields as they are. */
+export function toUnchangedPut(before: Instance): InstancePut {
+  const { ip, port, cluster, weight, enabled, metadata } = before
+  return { before, previous: before, to: { ip, port, cluster, weight, enabled, metadata } }
+}
+
 /** Spells each address as it is registered, so that another spelling adds no second instance. */
 function withRegisteredSpellings(
   definition: ServiceDefinition,
   service: RegistryService | undefined,
 ): ServiceDefinition {
   if (service === undefined) return definition
-  const listed = new Set(definition.instances.map(keyOf))
+  const listed = new Set(definition.instances.map(keyOfDefinition))
   const others = service.instances.list.filter(({ key, kind }) => {
     return kind === 'persistent' && !listed.has(key)
   })
   const spellings = new Map(others.map(({ key, ip }) => [canonicalKey(key), ip]))
   const respell = (instance: InstanceDefinition): InstanceDefinition => {
-    if (service.instances.get(keyOf(instance)) !== undefined) return instance
-    const key = canonicalKey(keyOf(instance))
+    if (service.instances.get(keyOfDefinition(instance)) !== undefined) return instance
+    const key = canonicalKey(keyOfDefinition(instance))
     const ip = spellings.get(key) ?? instance.ip
     // A file may list two spellings of one address, which are then two instances.
     spellings.delete(key)
@@ -176,8 +187,14 @@ class Planner {
     const isComplete =
       this.#request.isPrune === undefined && !usesRoles(before) && !usesRoles(declared)
     const isPrune = this.#request.isPrune ?? (isComplete && owner !== undefined)
-    const leftovers = this.#findLeftovers()
-    const removals = this.#pruneInstances(leftovers, isPrune)
+    const leftovers = this.#findLeftovers(owner)
+    const inherited = this.#findInherited(declared)
+    const undecided = isComplete && !isPrune ? leftovers : inherited
+    const removesUnlisted = this.#request.removesUnlisted === true
+    const removals = [
+      ...this.#pruneInstances(leftovers, isPrune || (isComplete && removesUnlisted)),
+      ...this.#pruneInstances(removesUnlisted ? inherited : [], true),
+    ]
     const pruned = this.#prunePolicy(declared, removals.length, isPrune)
     if (declared.metadata !== before.metadata) validateMetadata(pruned.metadata, limits)
     if (definition !== undefined) {
@@ -197,7 +214,7 @@ class Planner {
       removals,
       settingsAfterPruning: pruned === declared ? undefined : pruned,
       differences: this.#differences,
-      unlisted: isComplete && !isPrune ? leftovers.map(nameOf) : [],
+      unlisted: removesUnlisted ? [] : undecided.map(nameOfInstance),
       notes: this.#notes,
     }
   }
@@ -286,8 +303,8 @@ class Planner {
 
   #put(instance: InstanceDefinition): Plan['puts'] {
     const { owner, isForce } = this.#request
-    const before = this.#service?.instances.get(keyOf(instance))
-    const name = nameOf(instance)
+    const before = this.#service?.instances.get(keyOfDefinition(instance))
+    const name = nameOfInstance(instance)
     if (before?.copiedFrom !== undefined) {
       this.#notes.push(`${name} is imported by bridge.${before.copiedFrom} and was left alone`)
       return []
@@ -313,10 +330,19 @@ class Planner {
     return [{ before, to, previous }]
   }
 
-  /** Returns the instances that earlier requests of the same owner, or of none, have left. */
-  #findLeftovers(): readonly Instance[] {
-    const { definition, owner } = this.#request
-    const listed = new Set(definition?.instances.map(keyOf))
+  /** Returns what requests without an owner have left, if this is an owner's first complete one. */
+  #findInherited(declared: ServiceSettings): readonly Instance[] {
+    const { definition, owner, isPrune, isByOwnUnit } = this.#request
+    if (owner === undefined || isPrune === false || isByOwnUnit === true) return []
+    const isFirst = this.#service?.settings.owners?.some(({ name }) => name === owner) !== true
+    const isComplete = (definition?.instances.length ?? 0) > 0 && !usesRoles(declared)
+    return isFirst && isComplete ? this.#findLeftovers(undefined) : []
+  }
+
+  /** Returns the instances that earlier requests of an owner, or of none, have left. */
+  #findLeftovers(owner: string | undefined): readonly Instance[] {
+    const { definition } = this.#request
+    const listed = new Set(definition?.instances.map(keyOfDefinition))
     return (this.#service?.instances.list ?? []).filter((instance) => {
       if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false
       if (instance.metadata.get(OWNER_KEY) !== owner || listed.has(instance.key)) return false
@@ -326,10 +352,12 @@ class Planner {
 
   #pruneInstances(leftovers: readonly Instance[], isPrune: boolean): readonly InstanceKey[] {
     for (const instance of leftovers) {
-      const name = nameOf(instance)
+      const name = nameOfInstance(instance)
       const from = describe(withoutDrains(instance))
       if (isPrune) this.#differences.push({ action: 'remove', kind: 'instance', name, from })
       else if (this.#request.owner !== undefined) this.#noteUnlisted(name)
+      if (isPrune && isHostDrained(instance) && this.#request.isWriteOnly !== true)
+        this.#notes.push(`the host of ${name} is drained; removing its last instance ends that`)
     }
     return isPrune ? leftovers.map(({ key }) => key) : []
   }
@@ -342,7 +370,7 @@ class Planner {
     const { isWriteOnly, isByOwnUnit } = this.#request
     if (this.#service === undefined || isWriteOnly || isByOwnUnit) return []
     const { ref, instances } = this.#service
-    const listed = new Set(definition.instances.map(keyOf))
+    const listed = new Set(definition.instances.map(keyOfDefinition))
     const unlisted = instances.list.filter(({ key, kind, copiedFrom, metadata }) => {
       // An owner's file is not expected to list the instances of other owners.
       if (metadata.has(OWNER_KEY) && this.#request.owner !== undefined) return false
@@ -354,7 +382,7 @@ class Planner {
       const isAlone = instances.atAddress(instance).length === 1
       const flags = isAlone ? {} : { cluster, persistent: true as const }
       const command = formatScopedCommand('instance delete', ref, [formatAddress(ip, port)], flags)
-      return `${nameOf(instance)} is not listed, but stays; to remove it: ${command}`
+      return `${nameOfInstance(instance)} is not listed, but stays; to remove it: ${command}`
     })
     const more = unlisted.length - notes.length
     return more > 0 ? [...notes, `${more} more instances are not listed, but stay`] : notes
@@ -419,7 +447,7 @@ class Planner {
     if (!keys.includes(ROUTE_POLICY_KEY) || !routingOf(settings).route.isByRole) return []
     const { definition, owner } = this.#request
     // The request takes over the instances that it lists.
-    const listed = new Set(definition?.instances.map(keyOf))
+    const listed = new Set(definition?.instances.map(keyOfDefinition))
     const isOwn = ({ key, metadata, copiedFrom }: Instance): boolean =>
       metadata.get(OWNER_KEY) === owner || (listed.has(key) && copiedFrom === undefined)
     if ((this.#service?.instances.list ?? []).every(isOwn)) return []
@@ -447,7 +475,7 @@ class Planner {
   }
 }
 
-function keyOf({ ip, port, cluster }: InstanceDefinition): InstanceKey {
+export function keyOfDefinition({ ip, port, cluster }: InstanceDefinition): InstanceKey {
   return instanceKey('persistent', ip, port, cluster)
 }
 
@@ -455,7 +483,8 @@ function addressKeyOf({ ip, port }: Pick<Instance, 'ip' | 'port'>): string {
   return formatAddress(canonicalHost(ip), port)
 }
 
-function nameOf(instance: Pick<Instance, 'ip' | 'port' | 'cluster'>): string {
+/** Returns the name of an instance in a `Difference`. */
+export function nameOfInstance(instance: Pick<Instance, 'ip' | 'port' | 'cluster'>): string {
   const { cluster } = instance
   return (
     formatAddress(instance.ip, instance.port) +

@@ -13,8 +13,9 @@
  * share of a split. In the strict mode, the same goes for the unhealthy instances that a name
  * returns by failing open. Such a change is made as soon as all of these hold for the name:
  *
- * 1. Every new instance that would get traffic has passed. An instance that 0.11.0 has left staged
- *    is still new.
+ * 1. Every new instance that would get traffic has passed. An instance in the files that has never
+ *    passed its check is still new, so that it makes no difference which commit has added it. So is
+ *    one that 0.11.0 has left staged.
  * 2. Every other instance that would gain traffic has passed, or is unhealthy and so gets none. One
  *    dead instance must not block the way back to the old colour. But if none of them is healthy
  *    when the release begins, the colour is taken to be starting, and they count as in rule 1.
@@ -63,6 +64,8 @@ export interface RolloutInput {
   readonly isStrict: boolean
   /** The names that the service takes over from another service, which loses their traffic. */
   readonly takenNames: readonly NameLabel[]
+  /** The instances that the files list. Their author cannot repair or remove the others. */
+  readonly listedKeys: ReadonlySet<InstanceKey>
   /** Returns true for a name of `--accept`, for which no rule applies. */
   readonly isAccepted: (label: NameLabel) => boolean
   /** The `startingKeys` of the first plan. Undefined for that plan, and empty for the last. */
@@ -108,7 +111,7 @@ export interface Rollout {
 
 export function planRollout(input: RolloutInput): Rollout {
   const [before, after] = [withFinishedDrains(input.before), withFinishedDrains(input.after)]
-  const added = after.instances.list.filter((instance) => isNew(instance, before))
+  const added = after.instances.list.filter((instance) => isNew(instance, input))
   const versions = { before, after, newKeys: new Set(added.map(({ key }) => key)) }
   const isAddition = onlyAddsInstances(versions)
   const duties = new Duties(versions)
@@ -144,10 +147,12 @@ export function hasToPass({ duty, instance }: RolloutCandidate): boolean {
   return duty === 'pass' || (duty === 'pass_or_be_unhealthy' && instance.healthy)
 }
 
-/** Returns true for an instance that the change adds, or that is staged and gets its weight. */
-function isNew({ key, weight }: Instance, before: RegistryService): boolean {
+/**
+ * Returns true for an instance that the change adds, that is pending, or that gets out of staging.
+ */
+function isNew({ key, weight }: Instance, { before, listedKeys }: RolloutInput): boolean {
   const stored = before.instances.get(key)
-  if (stored === undefined) return true
+  if (stored === undefined || (stored.pending === true && listedKeys.has(key))) return true
   return weight > 0 && isStaged(stored)
 }
 

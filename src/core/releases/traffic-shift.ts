@@ -107,6 +107,34 @@ export function findTrafficShift(versions: ServiceVersions, label: NameLabel): T
 }
 
 /**
+ * Returns the healthy instances that take over if a change takes traffic away, with one list for
+ * each part of the split. The drains of both versions must have been finished.
+ *
+ * Only the instances of a cluster can take over the callers that ask for it. So if a cluster that
+ * loses an instance has others, they come first, in a list of their own.
+ */
+export function listReceivers(
+  before: RegistryService,
+  after: RegistryService,
+  label: NameLabel,
+): readonly (readonly Instance[])[] {
+  const [present, expected] = [planAnswer(before, label), planAnswer(after, label)]
+  const leaving = before.instances.list.filter(
+    ({ key, healthy }) => healthy && present.places.has(key) && !expected.places.has(key),
+  )
+  if (leaving.length === 0 && !lowersShare(present, expected)) return []
+  const gainers = after.instances.list.filter(
+    ({ key, healthy }) => healthy && hasGained(present, expected, key),
+  )
+  const clusters = new Set(leaving.map(({ cluster }) => cluster))
+  const neighbours = gainers.filter(({ cluster }) => clusters.has(cluster))
+  return [
+    ...Map.groupBy(neighbours, ({ cluster }) => cluster).values(),
+    ...Map.groupBy(gainers, ({ key }) => expected.places.get(key)?.part).values(),
+  ]
+}
+
+/**
  * Returns the instances that the change means to give traffic to. These are the new ones, and those
  * that would gain traffic if all instances were healthy.
  *

@@ -1,12 +1,15 @@
 /**
  * The rule of the guard:
  *
- *   A change that would break a name that works is refused, unless its arguments ask for exactly
- *   that.
+ *   A change is refused if a caller would lose its last working address, or get a wrong one, unless
+ *   its arguments ask for exactly that.
  *
  * So every risk refuses, apart from the exceptions in the table below, which only warn. A guard
  * that refused ordinary work would be switched off everywhere. `risk-facts.ts` finds the facts that
  * the table needs, and the manual's table in `docs/reference/cli.md` lists the same exceptions.
+ *
+ * Each exception describes what the change does, and not the state that it leaves. A state may be
+ * the work of an earlier exception, which would then excuse every later change too.
  *
  * One more exception needs no row. A risk that Cairn cannot establish, such as the deletion of a
  * name whose use is unknown, is no `Risk` at all. Only the strict mode refuses it.
@@ -51,18 +54,24 @@ export interface GuardRequest extends GuardOptions {
 
 /** What is known about the name of one risk. */
 export interface RiskFacts {
-  /** True if the name gives its clients an answer now. */
+  /** True if the name gives its clients an answer now, even if only by failing open. */
   readonly works: boolean
   /** True if the name has an address after the change, or is no host name and so needs none. */
   readonly isAnsweredAfter: boolean
+  /** True for an extra name, or an alias of one, of which Cairn knows no recent lookup. */
+  readonly isUnusedExtraName: boolean
   /** True if the name leads to a service whose only instance the change takes out of service. */
   readonly losesOnlyInstance: boolean
-  /** True if the name leads to a service whose primary the change takes out of service. */
+  /** True if the name is meant for a primary that the change takes out of service. */
   readonly losesPrimary: boolean
   /** True if the name leads to a service that loses only instances with a share of 0%. */
   readonly losesZeroShare: boolean
+  /** True if the name leads to a service whose stable version still answers after the change. */
+  readonly keepsStableVersion: boolean
   /** True if the name leads to a service that begins to route by role, with a check for that. */
   readonly awaitsRoles: boolean
+  /** True if the name leads to a service that the change gives `fail_open = false`. */
+  readonly stopsFailingOpen: boolean
   /** True for a PTR record that goes together with the address that it stands for. */
   readonly isPtrOfRemovedAddress: boolean
 }
@@ -71,13 +80,14 @@ export type Exception =
   | 'way_out'
   | 'named_deletion'
   | 'override'
+  | 'fails_closed'
   | 'only_instance'
   | 'switchover'
-  | 'no_release'
+  | 'maintenance'
   | 'retirement'
   | 'ended_canary'
   | 'unknown_role'
-  | 'unknown_filter'
+  | 'unknown_use'
   | 'not_working'
 
 type Applies = (risk: Risk['kind'], change: ChangeKind, facts: RiskFacts) => boolean
@@ -92,28 +102,53 @@ const EXCEPTIONS: readonly (readonly [Exception, Applies])[] = [
       isDeletion(risk) && (change === 'delete_service' || change === 'delete_records'),
   ],
   ['override', (risk, _, facts) => risk === 'hides_answer' && facts.isAnsweredAfter],
+  ['fails_closed', (risk, _, facts) => risk === 'no_address' && facts.stopsFailingOpen],
   // There is no other way to maintain it.
-  ['only_instance', (_risk, _change, facts) => facts.losesOnlyInstance],
+  ['only_instance', (risk, _, facts) => isOutage(risk) && facts.losesOnlyInstance],
   // A planned switchover begins that way.
-  ['switchover', (_, change, facts) => change === 'drain_instance' && facts.losesPrimary],
-  // The instances that take over have been serving, and their host's maintenance must be possible.
   [
-    'no_release',
-    (risk, change) =>
-      risk === 'check_target_shared' && (change === 'drain_instance' || change === 'drain_host'),
+    'switchover',
+    (risk, change, facts) => isOutage(risk) && change === 'drain_instance' && facts.losesPrimary,
   ],
+  ['maintenance', (risk, change, facts) => isDrain(change) && leavesEveryCaller(risk, facts)],
   // That is the orderly way to retire an address.
   ['retirement', (risk, _, facts) => isDeletion(risk) && facts.isPtrOfRemovedAddress],
   // A promotion or a rollback ends that way.
-  ['ended_canary', (risk, _, facts) => risk === 'no_healthy_instance' && facts.losesZeroShare],
+  ['ended_canary', (risk, _, facts) => isOutage(risk) && facts.losesZeroShare],
   // Cairn learns the roles only with the first checks after the change.
-  ['unknown_role', (risk, _, facts) => risk === 'no_healthy_instance' && facts.awaitsRoles],
-  // Cairn cannot see whether a subscriber filters by cluster, and most do not.
-  ['unknown_filter', (risk) => risk === 'cluster_excluded'],
-  // Nothing gets worse. That includes pruning a service whose instances are all drained.
-  // Writes to a replica are worse than a database's name without an answer, though.
-  ['not_working', (risk, _change, facts) => !facts.works && risk !== 'writes_to_replica'],
+  ['unknown_role', (risk, _, facts) => isOutage(risk) && facts.awaitsRoles],
+  // Cairn cannot see who asks for a cluster or a protocol in these ways, and few do.
+  ['unknown_use', (risk) => risk === 'cluster_excluded' || risk === 'part_unserved'],
+  ['not_working', (risk, _, facts) => takesNothing(risk, facts)],
 ]
+
+/**
+ * Returns true if every caller still gets an address that has been serving it. The share of a
+ * canary goes to the stable version, and instances that share a check's target are no new version.
+ */
+function leavesEveryCaller(risk: Risk['kind'], facts: RiskFacts): boolean {
+  if (risk === 'empty_share') return facts.keepsStableVersion
+  return risk === 'check_target_shared' || facts.isUnusedExtraName
+}
+
+/**
+ * Returns true if a name has nothing to lose, as when a service whose instances are all drained is
+ * pruned, or an idle colour that has stopped is removed. Writes to a replica are worse than a
+ * database's name without an answer, though.
+ */
+function takesNothing(risk: Risk['kind'], facts: RiskFacts): boolean {
+  if (risk === 'no_address') return facts.isUnusedExtraName
+  return !facts.works && risk !== 'writes_to_replica'
+}
+
+function isDrain(change: ChangeKind): boolean {
+  return change === 'drain_instance' || change === 'drain_host'
+}
+
+/** Returns true if the risk is that some or all callers of a name get nothing that works. */
+function isOutage(risk: Risk['kind']): boolean {
+  return ['no_healthy_instance', 'no_address', 'address_lost', 'site_unserved'].includes(risk)
+}
 
 /** Returns the first exception that lets a change proceed despite a risk, if there is one. */
 export function findException(

@@ -50,6 +50,8 @@ export interface NameOutcome {
    * at an outside name that is not known to be missing.
    */
   readonly works: boolean
+  /** True if the lookup ends nowhere better than at a service that returns unhealthy instances. */
+  readonly failsOpen: boolean
   /** The worst dead end. A service with several host names can have one, and work all the same. */
   readonly deadEnd: DeadEnd | undefined
   /** Those of the types A and AAAA for which the client gets an address. */
@@ -77,7 +79,9 @@ export interface Outside {
 }
 
 /** What one name on the way contributes to the outcome. */
-type Step = Partial<Pick<NameOutcome, 'works' | 'deadEnd' | 'addressTypes' | 'hasUnknownEnd'>>
+type Step = Partial<
+  Pick<NameOutcome, 'works' | 'failsOpen' | 'deadEnd' | 'addressTypes' | 'hasUnknownEnd'>
+>
 
 /** Nearly every host has an IPv4 address, so a client is taken to get one from an unknown name. */
 const UNKNOWN_END: Step = { works: true, addressTypes: [TYPE.A], hasUnknownEnd: true }
@@ -91,12 +95,14 @@ export function describeOutcome(trace: readonly AliasEnd[], outside: Outside): N
   const steps = isAnswered ? trace.map((step) => describeStep(step, outside)) : []
   const deadEnds = steps.flatMap(({ deadEnd }) => deadEnd ?? [])
   const types = new Set(steps.flatMap(({ addressTypes = [] }) => addressTypes))
+  const works = steps.some((step) => step.works)
   return {
     source,
     owner: first !== undefined && 'owner' in first ? first.owner : undefined,
     sets: first?.kind === 'record' ? first.sets : [],
     aliasOf: first?.kind === 'record' ? listTargets(first)[0] : undefined,
-    works: steps.some(({ works }) => works),
+    works,
+    failsOpen: !works && steps.some(({ failsOpen }) => failsOpen),
     deadEnd:
       deadEnds.find(({ kind }) => kind === 'loop') ??
       deadEnds.toSorted((a, b) => SEVERITY[b.kind] - SEVERITY[a.kind])[0],
@@ -115,7 +121,7 @@ function describeStep(answer: AliasEnd, outside: Outside): Step {
   const deadEnd = (kind: DeadEnd['kind']): Step => ({ deadEnd: { kind, at: answer.name } })
   switch (answer.kind) {
     case 'service': {
-      if (!answer.isUp) return deadEnd('down')
+      if (!answer.isUp) return { ...deadEnd('down'), failsOpen: answer.failsOpen }
       // With only host names, the steps that follow decide whether the lookup ends well.
       const { addressTypes, targets } = answer
       return { works: addressTypes.length > 0 || targets.length === 0, addressTypes }

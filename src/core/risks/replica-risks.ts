@@ -60,7 +60,7 @@ function widensRoleRoute(before: RegistryService, after: RegistryService, label:
   return selected.some(({ key }) => !entriesOfPrimary.has(key))
 }
 
-function prefersPrimary({ steps: [first = []] }: Route): boolean {
+export function prefersPrimary({ steps: [first = []] }: Route): boolean {
   return first.some(([key, value]) => key === 'role' && value === 'primary')
 }
 

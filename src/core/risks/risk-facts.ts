@@ -1,13 +1,15 @@
 /** Finds the facts from which `exceptions.ts` decides whether a risk refuses a change. */
 import { hasRoleCheck } from '../registry/clusters.ts'
-import { usesRoles } from '../registry/routing.ts'
-import { retiresZeroShare } from './share-risks.ts'
+import { routingOf, usesRoles } from '../registry/routing.ts'
+import { routeOf } from '../dns/compile/service-block.ts'
+import type { Place } from '../routing/min-healthy.ts'
+import { prefersPrimary } from './replica-risks.ts'
+import { hasStableVersion, retiresZeroShare } from './share-risks.ts'
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { TYPE } from '../dns/protocol.ts'
 import { isWildcard, reverseNameOf } from '../dns/stored/names.ts'
 import { findSet } from '../dns/stored/storage-format.ts'
 import { isAddressType } from '../dns/stored/values.ts'
-import type { Instance } from '../registry/instance.ts'
 import type { RegistryService, ServiceRef } from '../registry/state.ts'
 import { describeName, type NameViews } from './compare-name.ts'
 import type { ChangeKind, RiskFacts } from './exceptions.ts'
@@ -16,50 +18,63 @@ import type { Risk } from './risk.ts'
 import { isInService } from '../routing/instance-status.ts'
 
 /**
- * These risks arise only if somebody else, such as an upstream server, answers for the name now.
+ * These risks arise only if somebody gets an answer now, even if Cairn's DNS has none: from an
+ * upstream server or a secondary, as a subscriber, or from a database without a primary.
  */
-const HIDING_KINDS: ReadonlySet<Risk['kind']> = new Set([
+const WORKING_KINDS: ReadonlySet<Risk['kind']> = new Set([
+  'subscriber_unserved',
+  'below_min_healthy',
   'hides_answer',
   'hides_domain',
   'secondaries_unserved',
 ])
 
+/** What the comparison of the names cannot tell. */
+export interface RiskContext {
+  readonly change: ChangeKind
+  /** True if the name has been looked up lately. Known only if it `leadsToExtraName`. */
+  readonly isAsked: boolean
+  readonly listRemembered: (ref: ServiceRef) => readonly Place[]
+}
+
 /** The name of `risk` has a final dot. */
 export function findRiskFacts(
   risk: Risk,
-  change: ChangeKind,
   views: NameViews,
-  listRemembered: (ref: ServiceRef) => readonly Place[],
+  { change, isAsked, listRemembered }: RiskContext,
 ): RiskFacts {
   const { name } = risk
   const { before, after } = describeName(name, views)
-  const services = views.before
-    .trace(name)
-    .flatMap((step) => (step.kind === 'service' ? step.service : []))
-  const versionsOf = (service: RegistryService): ServiceVersions => ({
-    before: service,
-    after: views.after.services.find(service.ref),
+  const answers = views.before.trace(name).filter((step) => step.kind === 'service')
+  const services = answers.map(({ service, extraName }): ServiceVersions => {
+    return { before: service, after: views.after.services.find(service.ref), extraName }
   })
   // A name with only MX or TXT records has no address, and serves its clients all the same.
   const hasOtherRecords = before.source === 'records' && before.aliasOf === undefined
   return {
-    works: before.works || hasOtherRecords || HIDING_KINDS.has(risk.kind),
+    works: before.works || before.failsOpen || hasOtherRecords || WORKING_KINDS.has(risk.kind),
     isAnsweredAfter: isAnswered(risk, after),
-    losesOnlyInstance: services.some((it) =>
-      losesOnlyInstance(versionsOf(it), change, listRemembered),
-    ),
-    losesPrimary: services.some((it) => losesPrimary(versionsOf(it))),
-    losesZeroShare: services.some((it) => losesZeroShare(versionsOf(it))),
-    awaitsRoles: services.some((it) => awaitsRoles(versionsOf(it))),
+    isUnusedExtraName: !isAsked && leadsToExtraName(name, views),
+    losesOnlyInstance: services.some((it) => losesOnlyInstance(it, change, listRemembered)),
+    losesPrimary: services.some(losesPrimary),
+    losesZeroShare: services.some(losesZeroShare),
+    keepsStableVersion: services.some((it) => it.after && hasStableVersion(it.after)),
+    awaitsRoles: services.some(awaitsRoles),
+    stopsFailingOpen: services.some(stopsFailingOpen),
     isPtrOfRemovedAddress: isPtrOfRemovedAddress(name, before, views),
   }
 }
 
-export type Place = Pick<Instance, 'ip' | 'port'>
+/** Returns true for an extra name of a service, or an alias of one. */
+export function leadsToExtraName(name: string, { before }: NameViews): boolean {
+  return before.trace(name).find((step) => step.kind === 'service')?.extraName !== undefined
+}
 
 interface ServiceVersions {
   readonly before: RegistryService
   readonly after: RegistryService | undefined
+  /** The extra name by which a lookup reaches the service. */
+  readonly extraName: string | undefined
 }
 
 /**
@@ -88,7 +103,7 @@ function losesOnlyInstance(
   change: ChangeKind,
   listRemembered: (ref: ServiceRef) => readonly Place[],
 ): boolean {
-  if (after === undefined || after === before) return false
+  if (after === undefined || !before.instances.list.some(isInService)) return false
   const placeOf = ({ ip, port }: Place): string =>
     change === 'drain_host' ? canonicalHost(ip) : formatAddress(canonicalHost(ip), port)
   const { list } = after.instances
@@ -97,19 +112,30 @@ function losesOnlyInstance(
   return new Set(all.map(placeOf)).size === 1
 }
 
-function losesPrimary({ before, after }: ServiceVersions): boolean {
-  const list = after?.instances.list ?? []
-  return list.some((one) => before.roles?.get(one.key) === 'primary' && !isInService(one))
+/** A name for readers does not match, although it may have fallen back to the primary. */
+function losesPrimary({ before, after, extraName }: ServiceVersions): boolean {
+  if (after === undefined || !prefersPrimary(routeOf(before, extraName))) return false
+  return before.instances.list.some((instance) => {
+    const kept = after.instances.get(instance.key)
+    const isServing = before.roles?.get(instance.key) === 'primary' && isInService(instance)
+    return isServing && kept !== undefined && !isInService(kept)
+  })
 }
 
 function losesZeroShare({ before, after }: ServiceVersions): boolean {
   return after !== undefined && retiresZeroShare(before, after)
 }
 
+function stopsFailingOpen({ before, after }: ServiceVersions): boolean {
+  if (after === undefined || routingOf(before.settings).failOpen === false) return false
+  return routingOf(after.settings).failOpen === false
+}
+
 /** Checks record roles only for a service that routes by them. */
 function awaitsRoles({ before, after }: ServiceVersions): boolean {
   if (after === undefined || usesRoles(before.settings)) return false
-  const hasInstance = after.instances.list.some((it) => it.healthy && isInService(it))
+  const wasUp = before.instances.list.some((it) => it.healthy && isInService(it))
+  const hasInstance = after.instances.list.some((it) => (it.healthy || !wasUp) && isInService(it))
   return hasInstance && usesRoles(after.settings) && hasRoleCheck(after.settings)
 }
 

@@ -64,6 +64,7 @@ const NAME_RULES: readonly (readonly [Risk['kind'], NameRule])[] = [
   ['alias_loop', entersLoop],
   ['alias_without_target', losesTarget],
   ['no_healthy_instance', losesLastInstance],
+  ['no_address', losesLastAddress],
   ['address_lost', leadsToFewerAddressTypes],
   ['secondaries_unserved', leavesSecondariesOnlyAnAlias],
   ['secondaries_unserved', zoneLeavesTransfers],
@@ -93,8 +94,12 @@ export function findClientRisk(
   restricted: OutcomeChange,
   unrestricted: OutcomeChange,
 ): Risk | undefined {
-  if (!restricted.before.works || !leadsFurther(unrestricted.after) || !unrestricted.after.works)
-    return undefined
+  const { after } = unrestricted
+  if (!leadsFurther(after)) return undefined
+  const lostAddress = after.works || after.failsOpen ? losesLastAddress(restricted) : undefined
+  if (lostAddress !== undefined)
+    return { kind: 'no_address', name: restricted.name, ...lostAddress }
+  if (!restricted.before.works || !after.works) return undefined
   // An address type that every client loses has its risk already.
   const lostByAll = listLostAddressTypes(unrestricted)
   const addressTypes = restricted.before.addressTypes.filter((type) => !lostByAll.includes(type))
@@ -208,6 +213,13 @@ function losesLastInstance(change: OutcomeChange): Details {
   const end = findWorseDeadEnd(change)
   if (end?.kind !== 'down') return undefined
   return { target: end.at === change.name ? undefined : end.at }
+}
+
+/** The service, or the one to which the name leads, fails open and would return nothing. */
+function losesLastAddress({ name, before, after }: OutcomeChange): Details {
+  if (!before.failsOpen || after.works || after.failsOpen || !leadsFurther(after)) return undefined
+  if (after.deadEnd?.kind !== 'down') return undefined
+  return { target: after.deadEnd.at === name ? undefined : after.deadEnd.at }
 }
 
 /** A service or an alias stays up, but its A or AAAA answer becomes empty. */

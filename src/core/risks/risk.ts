@@ -2,6 +2,10 @@
 export interface Risk {
   readonly kind:
     | 'no_healthy_instance'
+    | 'no_address'
+    | 'below_min_healthy'
+    | 'part_unserved'
+    | 'subscriber_unserved'
     | 'empty_share'
     | 'site_unserved'
     | 'site_on_canary'
@@ -36,7 +40,13 @@ export interface Risk {
   readonly instance?: string | undefined
   /** For `check_target_shared`, the address at which that instance and another are checked. */
   readonly checkTarget?: string | undefined
-  /** For `cluster_excluded`, up to five clusters that the routing would leave out. */
+  /** For `below_min_healthy`, the number of healthy instances that would be left in traffic. */
+  readonly healthy?: number | undefined
+  /** For `below_min_healthy`, the number that the service requires. */
+  readonly required?: number | undefined
+  /** Up to five instances that were to take over, and have failed the check before the change. */
+  readonly failedReceivers?: readonly string[] | undefined
+  /** For `cluster_excluded` and `subscriber_unserved`, up to five of the clusters. */
   readonly clusters?: readonly string[] | undefined
   /** The site whose clients are affected, if the others are not. */
   readonly site?: string | undefined
@@ -51,8 +61,8 @@ export interface Risk {
   /** For `name_in_use`, up to ten services that run on the clients. Only for administrators. */
   readonly callingServices?: readonly string[] | undefined
   /**
-   * For `has_subscribers` and `cluster_excluded`, some of the Nacos clients, such as
-   * `10.0.0.9 (gateway)`.
+   * For `has_subscribers`, `subscriber_unserved` and `cluster_excluded`, some of the Nacos clients,
+   * such as `10.0.0.9 (gateway)`.
    */
   readonly subscribers?: readonly string[] | undefined
   /** True if the server refuses the change until the caller accepts this name. */

@@ -27,7 +27,6 @@ import {
 import { configuredLocality, type AnswerPolicy } from '../routing/answer-policy.ts'
 import { withFinishedDrains } from '../routing/impact.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
-import { instanceStatusOf, isHealthy } from '../routing/instance-status.ts'
 import { siteOf } from '../routing/site-status.ts'
 import { splitServiceName } from './target-index.ts'
 import { trafficAtSite, trafficOf } from '../routing/traffic.ts'
@@ -47,6 +46,8 @@ export interface ServiceSources {
 export interface ServiceChange {
   readonly ref: ServiceRef
   readonly after: RegistryService | undefined
+  /** The addresses that `after` takes to be unhealthy, because they have just failed a check. */
+  readonly failedReceivers?: readonly string[] | undefined
 }
 
 /** What DNS gives a client for one name of a service. A drain that has begun counts as finished. */
@@ -56,6 +57,8 @@ export interface ServiceAnswer {
   readonly extraName: string | undefined
   /** True if the answer has a healthy instance. */
   readonly isUp: boolean
+  /** True if the answer has only unhealthy instances. They may work, if their check is wrong. */
+  readonly failsOpen: boolean
   /** Those of the types A and AAAA for which a healthy instance has an address. */
   readonly addressTypes: readonly number[]
   /** True if the clients of a site get only the instances of that site. */
@@ -128,7 +131,8 @@ export class ServiceView {
     caller: Caller,
     apex: string,
   ): Omit<ServiceAnswer, 'isLocalOnly'> {
-    const healthy = listHealthyAnswer(service, extraName, caller)
+    const answer = listAnswer(service, extraName, this.#sources.policy.failOpen ?? true, caller)
+    const healthy = answer.filter((instance) => instance.healthy)
     const { v4, v6 } = mergeByAddress(healthy, usesMetadataIPv6(service.settings))
     const addressTypes = [...(v4.length > 0 ? [TYPE.A] : []), ...(v6.length > 0 ? [TYPE.AAAA] : [])]
     const hosts = healthy.map(({ ip }) => hostTargetOf(ip))
@@ -141,7 +145,8 @@ export class ServiceView {
     )
     const isUp = hosts.length > 0
     const hasOnlyHosts = isUp && !hosts.includes(undefined)
-    return { kind: 'service', service, extraName, isUp, addressTypes, hasOnlyHosts, targets }
+    const state = { isUp, failsOpen: !isUp && answer.length > 0 }
+    return { kind: 'service', service, extraName, ...state, addressTypes, hasOnlyHosts, targets }
   }
 
   #findHolder(labels: readonly string[]): Holder | undefined {
@@ -164,12 +169,23 @@ export class ServiceView {
 
 /**
  * Returns the healthy instances with which a name answers once the drains that have begun are
- * finished. A name has lost its last instance when this list is empty. Every decision that depends
- * on that question asks it here.
+ * finished. A name has lost its last instance when this list is empty.
  */
 export function listHealthyAnswer(
   service: RegistryService,
   extraName: string | undefined,
+): readonly Instance[] {
+  return listAnswer(service, extraName, false).filter(({ healthy }) => healthy)
+}
+
+/**
+ * Returns all instances with which a name answers once the drains that have begun are finished,
+ * including unhealthy ones. `failOpen` is the server's setting.
+ */
+export function listAnswer(
+  service: RegistryService,
+  extraName: string | undefined,
+  failOpen: boolean,
   { cluster, site }: Caller = {},
 ): readonly Instance[] {
   const route = routeOf(service, extraName)
@@ -179,7 +195,7 @@ export function listHealthyAnswer(
     cluster === undefined
       ? list
       : list.filter((one) => encodeLabel(one.cluster, 'cluster') === cluster)
-  const traffic = trafficOf(drained, route, false, asked)
+  const traffic = trafficOf(drained, route, failOpen, asked)
   const { chosen } =
     site === undefined
       ? traffic
@@ -187,7 +203,7 @@ export function listHealthyAnswer(
           traffic,
           asked.filter((one) => siteOf(one) === site),
         )
-  return chosen.filter((one) => isHealthy(instanceStatusOf(one)) && isPublishableHost(one.ip))
+  return chosen.filter(({ ip }) => isPublishableHost(ip))
 }
 
 /** Returns the labels of a service's names. Its own name has the label undefined. */

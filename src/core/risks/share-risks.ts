@@ -10,6 +10,7 @@ import type { RegistryService } from '../registry/state.ts'
 import { serviceRoutingOf } from '../routing/imported-routes.ts'
 import { isCandidate, isHealthy, isInService } from '../routing/instance-status.ts'
 import { hasZeroShare, partOf } from '../routing/route-plan.ts'
+import { findCanaryParts } from '../routing/site-status.ts'
 import { trafficOf } from '../routing/traffic.ts'
 
 interface Share {
@@ -41,6 +42,16 @@ function listEmptyShares(service: RegistryService): readonly Share[] | undefined
   return [...route.split, { selector: [], percent: remainingPercent(route.split) }]
     .filter(({ percent }, part) => percent > 0 && !served.has(part))
     .map(({ selector, percent }) => ({ selector: formatSelector(selector), percent }))
+}
+
+/** Returns true if a service's own name returns a healthy instance that is meant for everybody. */
+export function hasStableVersion(service: RegistryService): boolean {
+  const { route } = serviceRoutingOf(service)
+  const { chosen, plan } = trafficOf(withFinishedDrains(service), route, false)
+  const canaries = findCanaryParts(route)
+  return chosen.some(
+    (one) => one.healthy && !hasZeroShare(one, plan) && !canaries.includes(partOf(one, plan)),
+  )
 }
 
 /**

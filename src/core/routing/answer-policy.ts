@@ -22,6 +22,8 @@ export interface AnswerPolicy {
   readonly locality?: LocalityMode
   /** How long direct callers may keep an address. Absent for `DEFAULT_GRACE_MS`. */
   readonly graceMs?: number
+  /** Whether a name without a healthy instance returns unhealthy ones. Absent means true. */
+  readonly failOpen?: boolean
   /** The Nacos clusters to which `dns.localities` maps clients, in lower case. */
   readonly sites?: ReadonlySet<string>
   /** By namespace ID. A server updates this map when its settings come to mean other namespaces. */

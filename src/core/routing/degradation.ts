@@ -1,12 +1,11 @@
 import { formatAddress } from '../../kernel/address.ts'
-import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import { rolesOf } from '../registry/roles.ts'
 import type { RegistryService, ServiceRoles } from '../registry/state.ts'
 import type { AnswerPolicy } from './answer-policy.ts'
 import { deriveStatuses, worstStatusOf, type ServiceStatuses } from './name-status.ts'
 import { isPlainDegradation } from './reason-alerts.ts'
-import { VERDICT_KEY } from './source-verdict.ts'
+import { asWorking } from './impact.ts'
 import type { StatusReason } from './status-reasons.ts'
 import { hasDrain, isWithdrawn } from './instance-status.ts'
 
@@ -20,7 +19,10 @@ export interface Degradation {
   readonly address: string
 }
 
-/** Returns undefined if a service is not degraded, or only because of a drain. */
+/**
+ * Returns undefined if a service is not degraded, or only because of a drain. Too few instances
+ * need a person whatever the cause is, because the service's owner has said so.
+ */
 export function findDegradation(
   service: RegistryService,
   statuses: ServiceStatuses,
@@ -28,6 +30,7 @@ export function findDegradation(
 ): Degradation | undefined {
   const reasons = listReasons(statuses)
   if (reasons.length === 0) return undefined
+  if (reasons.includes('below_min_healthy')) return { reason: 'below_min_healthy', address: '' }
   const { list } = service.instances
   const [first, ...rest] = list.filter((instance) => !instance.healthy && !isWithdrawn(instance))
   if (first !== undefined) {
@@ -49,25 +52,12 @@ function listReasonsWithoutDrains(
   service: RegistryService,
   policy: AnswerPolicy,
 ): readonly StatusReason[] {
-  const instances = Instances.of(service.instances.list.map(returnToService))
+  const instances = Instances.of(
+    service.instances.list.map((one) => (hasDrain(one) ? asWorking(one) : one)),
+  )
   const roles = findRolesWithoutDrains(service)
   const context = { now: 0, isPublishable: () => true, policy }
   return listReasons(deriveStatuses({ ...service, instances, roles }, context))
-}
-
-function returnToService(instance: Instance): Instance {
-  if (!hasDrain(instance)) return instance
-  // The verdict of a bridge's source would still keep an imported instance out.
-  const metadata = new Map(instance.metadata)
-  metadata.delete(VERDICT_KEY)
-  return {
-    ...instance,
-    enabled: true,
-    healthy: true,
-    metadata,
-    drain: undefined,
-    ruled: undefined,
-  }
 }
 
 /** A drained database server has no role while it is stopped, and will return as a replica. */

@@ -42,7 +42,9 @@ export function mayBeCutOff(excluded: readonly ExcludedCluster[], agent: string)
   return excluded.some(({ isEmptyIfAsked }) => isEmptyIfAsked || filtersByItself(agent))
 }
 
-export function nameClusters(excluded: readonly ExcludedCluster[]): readonly string[] {
+export function nameClusters(
+  excluded: readonly Pick<ExcludedCluster, 'cluster'>[],
+): readonly string[] {
   return excluded.slice(0, NAMED_MAX).map(({ cluster }) => cluster)
 }
 

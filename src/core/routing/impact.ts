@@ -13,11 +13,12 @@ import {
 } from '../registry/rules/apply-rules.ts'
 import { HOST_LABEL, isDrain, isHostRule } from '../registry/rules/rule.ts'
 import { hasDrain } from './instance-status.ts'
+import { VERDICT_KEY } from './source-verdict.ts'
+import { millis } from '../../kernel/brand.ts'
 
-/** A change that an operator intends. A drain or a removal has the effect of disabling. */
+/** A change that an operator intends. A drain has the effect of disabling. */
 export interface IntendedChange {
   readonly edit?: ((instance: Instance) => Instance) | undefined
-  /** The instances whose removal is more than disabling them, such as a database's primary. */
   readonly removed?: readonly Instance[] | undefined
   /** The new metadata of the service. */
   readonly metadata?: Metadata | undefined
@@ -68,6 +69,21 @@ export function withFinishedDrains(service: RegistryService): RegistryService {
 
 export function disable(instance: Instance): Instance {
   return { ...instance, enabled: false }
+}
+
+/** Returns an instance as it would be if it were healthy, and nobody had taken it out. */
+export function asWorking(instance: Instance): Instance {
+  // The verdict of a bridge's source would still keep an imported instance out.
+  const metadata = new Map(instance.metadata)
+  metadata.delete(VERDICT_KEY)
+  const decisions = { enabled: true, drain: undefined, ruled: undefined }
+  return { ...instance, ...decisions, healthy: true, metadata }
+}
+
+/** Returns an instance that DNS no longer returns, although Nacos clients still get it. */
+export function drainFromDns(instance: Instance): Instance {
+  const [outAt, clearAt] = [millis(0), millis(0)]
+  return { ...instance, drain: { by: 'operator', phase: 'drained', outAt, clearAt } }
 }
 
 /**

@@ -44,7 +44,16 @@ export const INSTANCE_STATUS = {
 
 type StatusFields = Pick<
   Instance,
-  'enabled' | 'weight' | 'drain' | 'ruled' | 'healthy' | 'kind' | 'down' | 'pending' | 'copiedFrom'
+  | 'enabled'
+  | 'weight'
+  | 'drain'
+  | 'ruled'
+  | 'healthy'
+  | 'kind'
+  | 'down'
+  | 'copiedFrom'
+  | 'pending'
+  | 'standsIn'
 >
 
 export function instanceStatusOf(instance: StatusFields): number {
@@ -101,8 +110,8 @@ export function outOfCachesAt({ drain }: Instance): number | undefined {
   return drain?.clearAt
 }
 
-function unhealthyStatus({ down, pending, kind, copiedFrom }: StatusFields): number {
-  if (pending === true) return INSTANCE_STATUS.PENDING
+function unhealthyStatus({ down, pending, standsIn, kind, copiedFrom }: StatusFields): number {
+  if (pending === true && standsIn !== true) return INSTANCE_STATUS.PENDING
   if (down === 'checks') return INSTANCE_STATUS.CHECK_FAILED
   const sendsHeartbeats = kind === 'ephemeral' && copiedFrom === undefined
   return sendsHeartbeats ? INSTANCE_STATUS.SILENT : INSTANCE_STATUS.UNHEALTHY

@@ -11,6 +11,7 @@ import { isOutage, reasonOfVacancy, type Vacancy } from './vacancy.ts'
 import { configuredLocality, type AnswerPolicy } from './answer-policy.ts'
 import { judgeSites, siteOf } from './site-status.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
+import { findShortfall, hasMinHealthy, type Place } from './min-healthy.ts'
 import { trafficOf, type Traffic } from './traffic.ts'
 
 /** How long new instances may wait for their first successful check before the name is down. */
@@ -40,6 +41,8 @@ export interface StatusContext {
   readonly areChecksLate?: boolean
   readonly areChecksCutOff?: boolean
   readonly hasUnchecked?: boolean
+  /** Lists the drained instances whose applications have stopped. */
+  readonly listRemembered?: (() => readonly Place[]) | undefined
   /** Returns true if a host can appear in a DNS record. */
   readonly isPublishable: (host: string) => boolean
 }
@@ -62,7 +65,8 @@ export function deriveStatuses(service: RegistryService, context: StatusContext)
     context.areChecksCutOff !== true &&
     context.hasUnchecked !== true
   const isPlain = routing === DEFAULT_ROUTING && list.length > 0 && isChecked && !hasExpiry(context)
-  if (isPlain && list.every((instance) => isOrdinary(instance, context))) return ALL_OK
+  const areAllOrdinary = isPlain && list.every((instance) => isOrdinary(instance, context))
+  if (areAllOrdinary && !hasMinHealthy(service)) return ALL_OK
   const extra = Array.from(routing.names, ([extraName, route]) => {
     return { extraName, ...judgeName(service, route, extraName, context) }
   })
@@ -180,6 +184,10 @@ function judgeWholeName(
   )
   if (answering !== undefined) {
     const reasons = findDegradations(service, traffic, answering, extraName === undefined)
+    if (extraName === undefined && findShortfall(service, context.listRemembered ?? (() => []))) {
+      // Metrics show only the first reason, which must stay a danger to a database if there is one.
+      reasons.splice(reasons.filter(isUrgentReason).length, 0, 'below_min_healthy')
+    }
     if (context.hasUnchecked === true) reasons.push('unchecked')
     if (context.areChecksLate === true) reasons.push('checks_late')
     if (context.areChecksCutOff === true) reasons.unshift('checks_cut_off')

@@ -21,6 +21,7 @@ export const REASON_ALERTS: Readonly<Record<StatusReason, ReasonAlert | undefine
   checks_late: { severity: 'warning', alert: 'CairnChecksLate' },
   unchecked: { severity: 'warning', alert: 'CairnInstancesUnchecked' },
   drained: { severity: 'warning', alert: 'CairnServiceDrained' },
+  below_min_healthy: DEGRADED,
   some_unhealthy: DEGRADED,
   site_on_canary: DEGRADED,
   fallback: DEGRADED,

@@ -106,7 +106,7 @@ function isSplitByCluster({ split }: Route): boolean {
  * Returns the indexes of the parts that have a share and are not the stable version. That version
  * is the instances that no selector names or, if those have no share, the largest part.
  */
-function findCanaryParts(route: Route): readonly number[] {
+export function findCanaryParts(route: Route): readonly number[] {
   if (route.isByRole || isSplitByCluster(route)) return []
   const percents = route.split.map(({ selector, percent }) => (selector.length > 0 ? percent : 0))
   const hasRest = remainingPercent(route.split.filter(({ selector }) => selector.length > 0)) > 0

@@ -10,6 +10,7 @@ const STATUS_REASON_TEXT = {
   superseded_running: 'a superseded primary still accepts writes',
   site_unserved: 'the clients of a site get no healthy instance',
   site_on_canary: 'a canary gets all lookups of a site',
+  below_min_healthy: 'fewer healthy instances get traffic than min_healthy requires',
   all_draining: 'all healthy instances are about to be drained',
   fallback: 'a fallback step of the route answers',
   zero_share: 'a version that the split gives 0% gets all lookups',

@@ -10,6 +10,8 @@ import {
   type ServiceRef,
 } from '../../core/registry/state.ts'
 import { causeOfChange } from '../../core/routing/cause.ts'
+import { hasMinHealthy } from '../../core/routing/min-healthy.ts'
+import type { Rules } from '../rules/rules.ts'
 import {
   deriveStatuses,
   isOrdinary,
@@ -74,6 +76,7 @@ interface Deps extends VacanciesDeps {
   readonly registry: Pick<Registry, 'snapshot' | 'onCommit' | 'onRoles'>
   readonly clock: EngineClock
   readonly answers: AnswerPolicy
+  readonly rules: Pick<Rules, 'listRemembered'>
   /** Knows only the services that this member checks. */
   readonly lateness: Pick<CheckLateness, 'isLate' | 'onChange'>
   readonly cutOff: Pick<CutOffDetector, 'isKept' | 'onChange'>
@@ -234,7 +237,7 @@ export class NameStatuses implements Disposable {
   /** Returns true for the most common change: a healthy instance in a service without problems. */
   #keepsStatus(change: AppliedChange, { ref, settings }: RegistryService): boolean {
     if (change.kind !== 'instance_put' || routingOf(settings) !== DEFAULT_ROUTING) return false
-    if (change.before?.copiedFrom !== undefined) return false
+    if (change.before?.copiedFrom !== undefined || hasMinHealthy({ settings })) return false
     if (this.#entries.size > 0 && this.#entries.has(serviceId(ref))) return false
     if (this.#saved.size > 0 && this.#saved.has(serviceId(ref))) return false
     return isOrdinary(change.after, HOSTS)
@@ -317,6 +320,7 @@ export class NameStatuses implements Disposable {
       areChecksLate: lateness.isLate(ref),
       areChecksCutOff: cutOff.isKept(ref),
       hasUnchecked: gaps.hasUnchecked(ref),
+      listRemembered: () => this.#deps.rules.listRemembered(ref),
       isPublishable: isPublishableHost,
     })
   }

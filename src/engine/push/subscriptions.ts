@@ -72,6 +72,8 @@ interface PushedVersion {
 export interface SubscriberInfo {
   readonly client: NamingClient
   readonly since: number
+  /** See `ServiceSubscriber`. */
+  readonly clustersText?: string | undefined
 }
 
 /** Handle for an active subscription. Disposing it unsubscribes. */
@@ -127,6 +129,10 @@ class ActiveSubscription implements Delivery, ClientSubscription, SubscriptionHa
 
   get ref(): ServiceRef {
     return this.watched.ref
+  }
+
+  get clustersText(): string | undefined {
+    return this.#subscriber.clustersText
   }
 
   get client(): NamingClient {

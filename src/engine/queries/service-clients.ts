@@ -1,5 +1,12 @@
-import { parseGroupName, parseNamespaceId, parseServiceName } from '../../core/registry/ids.ts'
-import { objectsIn } from '../../kernel/json.ts'
+import { parseClusters } from '../../core/nacos/parse-service.ts'
+import {
+  parseClusterName,
+  parseGroupName,
+  parseNamespaceId,
+  parseServiceName,
+  type ClusterName,
+} from '../../core/registry/ids.ts'
+import { asStrings, objectsIn } from '../../kernel/json.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { ReadService } from '../auth/actions.ts'
@@ -9,6 +16,7 @@ import { mergeClientLists, LISTED_MAX, type ClientList } from './client-lists.ts
 
 const TOPIC = 'service-clients'
 const TEXT_LENGTH_MAX = 60
+const FILTER_LENGTH_MAX = 200
 
 /** A client that subscribes to a service. */
 export interface ServiceClient {
@@ -24,6 +32,8 @@ export interface ServiceClient {
    * client does not report it.
    */
   readonly since: number | undefined
+  /** The clusters for which the client has asked. Absent without a filter, and from 0.12.0. */
+  readonly clusters?: readonly ClusterName[] | undefined
 }
 
 interface Deps {
@@ -41,11 +51,13 @@ export class ServiceClientQueries {
     deps.queries?.handle(TOPIC, (query) => JSON.stringify(this.#localClients(parseRef(query))))
   }
 
-  list({ action }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
-    return this.listOf(action.service)
+  /** Lists each client once. */
+  async list({ action }: Grant<ReadService>): Promise<ClientList<ServiceClient>> {
+    const { clients, isWhole } = await this.listOf(action.service)
+    return { clients: distinct(clients, ({ ip, port }) => `${ip} ${port}`), isWhole }
   }
 
-  /** Like `list`. Whoever calls it checks that the user may read the service. */
+  /** Lists a client once for each filter. Whoever calls it checks who may read the service. */
   async listOf(ref: ServiceRef): Promise<ClientList<ServiceClient>> {
     const query = JSON.stringify([ref.namespace, ref.group, ref.name])
     const others = await this.#deps.queries?.query(TOPIC, query)
@@ -55,16 +67,34 @@ export class ServiceClientQueries {
       parseClients,
     )
     // Deduplicate clients that poll several members.
-    const clients = new Map(all.map((client) => [`${client.ip} ${client.port}`, client]))
-    return { clients: [...clients.values()], isWhole }
+    const clients = distinct(
+      all,
+      ({ ip, port, clusters = [] }) => `${ip} ${port} ${clusters.join()}`,
+    )
+    return { clients, isWhole }
   }
 
   #localClients(ref: ServiceRef): readonly ServiceClient[] {
     const subscribers = this.#deps.subscriptions.subscribersOf(ref).slice(0, LISTED_MAX)
-    return subscribers.map(({ client: { ip, port, reportedIp, app, agent }, since }) => {
-      return { ip, port, reportedIp, app: shorten(app), agent: shorten(agent), since }
-    })
+    return subscribers.map(
+      ({ client: { ip, port, reportedIp, app, agent }, since, clustersText }) => {
+        const clusters = readFilter(clustersText)
+        return { ip, port, reportedIp, app: shorten(app), agent: shorten(agent), since, clusters }
+      },
+    )
   }
+}
+
+function distinct(
+  clients: readonly ServiceClient[],
+  keyOf: (client: ServiceClient) => string,
+): readonly ServiceClient[] {
+  return [...new Map(clients.map((client) => [keyOf(client), client])).values()]
+}
+
+/** A longer filter counts as none, which bounds the replies of the members. */
+function readFilter(text: string = ''): readonly ClusterName[] | undefined {
+  return text === '' || text.length > FILTER_LENGTH_MAX ? undefined : [...parseClusters(text)]
 }
 
 function shorten(text: string): string {
@@ -83,12 +113,17 @@ function parseRef(query: string): ServiceRef {
 
 /** Parses the client list in a peer's reply. */
 function parseClients(text: string): readonly ServiceClient[] {
-  return objectsIn(JSON.parse(text)).map(({ ip, port, reportedIp, app, agent, since }) => ({
-    ip: String(ip),
-    port: Number(port),
-    reportedIp: typeof reportedIp === 'string' ? reportedIp : undefined,
-    app: String(app),
-    agent: String(agent),
-    since: typeof since === 'number' ? since : undefined,
-  }))
+  return objectsIn(JSON.parse(text)).map(
+    ({ ip, port, reportedIp, app, agent, since, clusters }) => ({
+      ip: String(ip),
+      port: Number(port),
+      reportedIp: typeof reportedIp === 'string' ? reportedIp : undefined,
+      app: String(app),
+      agent: String(agent),
+      since: typeof since === 'number' ? since : undefined,
+      clusters: Array.isArray(clusters)
+        ? asStrings(clusters).map((it) => parseClusterName(it))
+        : undefined,
+    }),
+  )
 }

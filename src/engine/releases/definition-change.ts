@@ -5,11 +5,12 @@
  * Only those that differ then are ever written. A service that somebody else changes during the
  * wait is therefore left alone, unless this change has its own plans for it.
  */
-import type { DefinitionRequest } from '../../core/releases/plan.ts'
+import { toWish, type Wish } from '../../core/releases/wishes.ts'
+import type { DefinitionRequest, Plan } from '../../core/releases/plan.ts'
 import { isSuperseded } from '../../core/releases/superseded.ts'
 import type { InstanceKey } from '../../core/registry/ids.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
-import { CairnError, hasCode } from '../../kernel/errors.ts'
+import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { CairnError, hasCode, ignore } from '../../kernel/errors.ts'
 import type { Action, WriteService } from '../auth/actions.ts'
 import type { Audit } from '../auth/audit.ts'
 import { verifiedGrant, type Grant } from '../auth/authorizer.ts'
@@ -21,6 +22,7 @@ import { OutdatedDecisionError } from '../store/write-condition.ts'
 import { createPacer } from '../time/time-slicer.ts'
 import { DefinitionsError, type ServiceError } from '../../core/releases/release-errors.ts'
 import type { DefinitionForecast, Definitions } from './definitions.ts'
+import type { WaitingApplies } from './waiting-applies.ts'
 import { findTakenNames, removesName } from './moved-names.ts'
 
 /** Concurrent writes share a transaction, and a flush of the disk. */
@@ -33,6 +35,7 @@ export interface DefinitionTarget {
 
 export interface DefinitionChangeDeps {
   readonly definitions: Definitions
+  readonly waitingApplies: WaitingApplies
   readonly registry: Pick<Registry, 'load'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly audit: Pick<Audit, 'log'>
@@ -58,6 +61,10 @@ export class DefinitionChange<W extends Action> implements Change<
   readonly #deps: DefinitionChangeDeps
   readonly #entries: readonly Entry[]
   readonly #isDryRun: boolean
+  /** True once a newer apply of the same owner has ended this one. */
+  #isEnded = false
+  /** Resolves when the latest switch has ended, whatever its result is. */
+  #switching: Promise<unknown> = Promise.resolve()
 
   constructor(deps: DefinitionChangeDeps, targets: readonly DefinitionTarget[], isDryRun: boolean) {
     this.#deps = deps
@@ -76,13 +83,27 @@ export class DefinitionChange<W extends Action> implements Change<
 
   async sync(grant: Grant<W>): Promise<void> {
     this.#deps.registry.load.checkFinished()
+    if (this.#isUnplanned && !this.#isDryRun) await this.#endOlderApplies(grant)
     await this.#deps.durable.afterSync(grant, () => undefined)
+  }
+
+  beginWait(): Disposable {
+    const listPlans = (): ReadonlyMap<string, Plan> =>
+      new Map(
+        this.#listOpen().flatMap((it) => (it.latest ? [[serviceId(it.ref), it.latest.plan]] : [])),
+      )
+    const end = async (): Promise<void> => {
+      this.#isEnded = true
+      await this.#switching
+    }
+    return this.#deps.waitingApplies.add({ owner: this.#owner, listPlans, end })
   }
 
   async forecast(grant: Grant<W>, hasWaited: boolean): Promise<readonly DefinitionForecast[]> {
     const pace = createPacer(this.#deps.clock)
     const errors: ServiceError[] = []
-    const isFirst = this.#entries.every(({ planned }) => planned === undefined)
+    const isFirst = this.#isUnplanned
+    this.#rejectIfEnded()
     for (const entry of this.#listOpen()) {
       await pace()
       try {
@@ -100,11 +121,62 @@ export class DefinitionChange<W extends Action> implements Change<
     return this.#listOpen().flatMap(({ latest }) => latest ?? [])
   }
 
+  async write(
+    grant: Grant<W>,
+    provenKeysOf: (ref: ServiceRef) => ReadonlySet<InstanceKey>,
+    isJudged: boolean,
+  ): Promise<readonly DefinitionForecast[]> {
+    this.#rejectIfEnded()
+    const written = this.#writeAll(grant, provenKeysOf, isJudged)
+    this.#switching = written.catch(ignore)
+    return written
+  }
+
+  get #isUnplanned(): boolean {
+    return this.#entries.every(({ planned }) => planned === undefined)
+  }
+
+  /** All targets of a request have the same owner. */
+  get #owner(): string {
+    return this.#entries[0]?.request.owner ?? ''
+  }
+
+  /** A unit reports what its process has done, and has no opinion on anybody's release. */
+  async #endOlderApplies(grant: Grant<W>): Promise<void> {
+    const { waitingApplies, durable } = this.#deps
+    if (this.#entries[0]?.request.isByOwnUnit === true) return
+    const awaited = await waitingApplies.listServicesOf(this.#owner)
+    if (awaited.size === 0) return
+    await durable.afterSync(grant, () => undefined)
+    const pace = createPacer(this.#deps.clock)
+    const wishes: (readonly [string, Wish])[] = []
+    for (const entry of this.#entries.filter(({ ref }) => awaited.has(serviceId(ref)))) {
+      await pace()
+      try {
+        wishes.push([
+          serviceId(entry.ref),
+          toWish(entry.request, this.#forecastOf(grant, entry).plan),
+        ])
+      } catch (error) {
+        // An invalid definition ends nothing. `forecast` reports it together with the others.
+        if (error instanceof CairnError) return
+        throw error
+      }
+    }
+    await waitingApplies.endContradicting(this.#owner, wishes)
+  }
+
+  #rejectIfEnded(): void {
+    if (!this.#isEnded) return
+    const message = 'a newer apply wants something else for a service of this release'
+    throw new CairnError('conflict', message, { reason: 'superseded' })
+  }
+
   /**
    * Names that go are removed last, so that a renamed service or a moved name exists before the old
    * one is gone. Services that swap names all get their new names before any loses its old one.
    */
-  async write(
+  async #writeAll(
     grant: Grant<W>,
     provenKeysOf: (ref: ServiceRef) => ReadonlySet<InstanceKey>,
     isJudged: boolean,
@@ -211,7 +283,7 @@ function rejectUnlisted(plans: readonly DefinitionForecast[]): void {
   const first = plans.find(({ plan }) => plan.unlisted.length > 0)
   if (first === undefined) return
   const problem = `the definition of ${first.ref.name} omits instances that were applied earlier`
-  const advice = 'send prune as true to remove them, or as false to keep them'
+  const advice = 'send removeUnlisted as true to remove them, or prune as false to keep them'
   throw new CairnError('conflict', `${problem}: ${advice}`, { reason: 'unlisted' })
 }
 

@@ -1,11 +1,13 @@
 import {
   finalSettingsOf,
   hasFields,
+  keyOfDefinition,
   planDefinition,
   type DefinitionRequest,
   type InstancePut,
   type Plan,
 } from '../../core/releases/plan.ts'
+import { withStandIns } from '../../core/releases/stand-ins.ts'
 import { listEdits, orderSwitch, type SwitchEdit } from '../../core/releases/switch-order.ts'
 import { withHealthy } from '../../core/releases/traffic-shift.ts'
 import { isLeftUnhealthy } from '../../core/health/check.ts'
@@ -49,6 +51,8 @@ import type { Forecast } from './service-plan.ts'
 const PLANS_MAX = 10
 
 interface Deps extends AuditedWriteDeps, Pick<NamingDeps, 'builder' | 'collisions'> {
+  /** The setting `dns.fail_open`. */
+  readonly failOpen: boolean
   readonly ruleBook: Pick<RuleBook, 'entriesWithout'>
   readonly ruleEnds: Pick<RuleEnds, 'afterDeletion'>
   readonly primaries: NamingDeps['primaries'] & {
@@ -98,10 +102,7 @@ export class Definitions {
     const { collisions } = this.#deps
     const ref = grant.action.service
     const before = this.find(grant)
-    const plan = planDefinition(before, request)
-    const isChanged = plan.differences.length > 0
-    if (isChanged) collisions.checkNewService(grant, request.owner)
-    const after = isChanged ? this.#tryOut(grant, request, plan) : before
+    const { plan, after } = this.#plan(grant, request, before)
     const declared = plan.settingsWithPolicy
     const movedNames = declared ? collisions.findMovedNames(grant, declared) : []
     const shared = (request.isPrune === false ? movedNames : []).map(
@@ -116,6 +117,9 @@ export class Definitions {
       after,
       plan,
       triesGainers: !hasRoles && !isAbandoned,
+      listedKeys: new Set(
+        after === before ? [] : request.definition?.instances.map(keyOfDefinition),
+      ),
       takenNames: movedNames.map((name) => (name === ref.name ? undefined : name)),
       givenPasswords: (request.definition?.policy ?? []).flatMap((entry) =>
         entry.kind === 'check' ? secretOf(entry.input.checker) : [],
@@ -129,6 +133,20 @@ export class Definitions {
       ],
       leftUnhealthy: request.isWriteOnly === true ? [] : listLeftUnhealthy(before, plan),
     }
+  }
+
+  #plan(
+    grant: Grant<WriteService>,
+    request: DefinitionRequest,
+    before: RegistryService | undefined,
+  ): Pick<DefinitionForecast, 'plan' | 'after'> {
+    const { collisions, failOpen } = this.#deps
+    const plain = planDefinition(before, request)
+    if (plain.differences.length === 0) return { plan: plain, after: before }
+    collisions.checkNewService(grant, request.owner)
+    const after = this.#tryOut(grant, request, plain)
+    const plan = withStandIns(plain, { before, after, failOpen })
+    return { plan, after: plan === plain ? after : this.#tryOut(grant, request, plan) }
   }
 
   /** Returns the service as a plan leaves it. Throws if that exceeds a limit. */

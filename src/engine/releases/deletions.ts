@@ -46,11 +46,9 @@ export function toInstanceDeletion(
     intend(service) {
       // The instance of a connected client stays.
       const leaving = select(service).filter((it) => it.connection === undefined || !isLive(it))
-      // Removing a primary is a risk of its own, even if the name falls back to the replicas. A
-      // service's only address counts as disabled, because the guard lets that pass.
+      // A service's only address counts as disabled, because the guard lets that pass.
       const hasOthers = service.instances.atAddress(request).length < service.instances.size
-      const isPrimary = leaving.some(({ key }) => service.roles?.get(key) === 'primary')
-      if (isPrimary && hasOthers) return { removed: leaving }
+      if (hasOthers) return { removed: leaving }
       return { edit: (instance) => (leaving.includes(instance) ? disable(instance) : instance) }
     },
     async write(grant) {

@@ -13,7 +13,7 @@ import type { NamespaceId } from '../../core/registry/ids.ts'
 import type { Instance } from '../../core/registry/instance.ts'
 import { emptyService, type RegistryService } from '../../core/registry/state.ts'
 import { mayBeRefused, type GuardOptions } from '../../core/risks/exceptions.ts'
-import { findReplacement, type Replacement } from '../../core/risks/replacement.ts'
+import { findReplacement, toStop, type Replacement } from '../../core/risks/replacement.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
 import { disable } from '../../core/routing/impact.ts'
 import type { Action, AdminAction, DrainHosts, ReadService, WriteService } from '../auth/actions.ts'
@@ -35,8 +35,9 @@ import type { Namespaces } from '../namespaces/namespaces.ts'
 import type { InstanceSpec } from '../naming/instance-builder.ts'
 import type { Change, Released, ReleaseRequest, Releases } from './releases.ts'
 import type { Forecast } from './service-plan.ts'
-import { type ChangeRisks, type RiskQuery } from '../risks/change-risks.ts'
-import type { MaybePromise } from '../store/store-client.ts'
+import type { ChangeRisks } from '../risks/change-risks.ts'
+import { toHostEdit, type HostEditDeps } from './host-edit.ts'
+import { ReceiverChecks, type ReceiverDeps } from './receiver-checks.ts'
 import {
   toInstanceDeletion,
   toServiceDeletion,
@@ -49,7 +50,7 @@ import {
   type PolicyEdit,
   type PolicyOutcome,
 } from './policy-edit.ts'
-import { forecastEdit, type ServiceEdit } from './service-edit.ts'
+import { forecastEdit, forecastIntent, type ServiceEdit } from './service-edit.ts'
 import { isInService } from '../../core/routing/instance-status.ts'
 
 export type Guarded<Outcome> = Pick<Released<Outcome>, 'outcome' | 'report'>
@@ -60,10 +61,12 @@ interface HostUndrainRequest extends HostUndrainOptions {
   readonly heardWithinMs: number | undefined
 }
 
-interface Deps extends DefinitionChangeDeps, DeletionDeps {
+type PartDeps = DefinitionChangeDeps & DeletionDeps & HostEditDeps & ReceiverDeps
+
+interface Deps extends PartDeps {
   readonly guard: Guard
   readonly releases: Releases
-  readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofHost' | 'ofNamespaceAlias'>
+  readonly changeRisks: Pick<ChangeRisks, 'createQuery' | 'ofNamespaceAlias'>
   readonly hostDrains: HostDrains
   readonly returnChecks: ReturnChecks
   readonly namespaces: Pick<Namespaces, 'setAlias'>
@@ -150,44 +153,57 @@ export class GuardedChanges {
   ): Promise<Outcome | Exclude<Replacement, 'available'>> {
     const { naming, guard } = this.#deps
     await naming.afterSync(grant, () => undefined)
-    return guard.run<WriteService, Outcome | 'expected' | 'none'>(grant, () => {
+    const receivers = new ReceiverChecks(this.#deps, () => false)
+    return guard.run<WriteService, Outcome | 'expected' | 'none'>(grant, async () => {
       const service = naming.find(grant) ?? emptyService(address.ref)
-      const replacement = findReplacement(service, select(service), address.owner)
-      return Promise.resolve(
-        replacement === 'available' ? { write: drain } : { outcome: replacement },
+      const stopping = select(service)
+      const forecast = forecastIntent(service, toStop(stopping, address.owner))
+      const [verified = forecast] = await receivers.verify([forecast])
+      const replacement = findReplacement(
+        service,
+        verified.after ?? service,
+        stopping,
+        address.owner,
       )
+      return replacement === 'available' ? { write: drain } : { outcome: replacement }
     })
   }
 
-  async drainHost(
+  drainHost(
     grant: Grant<DrainHosts>,
-    options: GuardOptions,
-    request: HostDrainRequest,
-  ): Promise<Guarded<HostDrainOutcome>> {
-    const { changeRisks, hostDrains, durable } = this.#deps
-    const query = changeRisks.createQuery({ ...options, kind: 'drain_host' })
-    await durable.afterSync(grant, () => undefined)
-    const assess = (): Promise<RiskReport> =>
-      changeRisks.ofHost(grant, query, request.host, disable)
-    return this.#run(grant, query, assess, (own) => hostDrains.begin(own, request))
+    request: ReleaseRequest,
+    options: HostDrainRequest,
+  ): Promise<Released<HostDrainOutcome>> {
+    const { releases, hostDrains } = this.#deps
+    const write = (own: Grant<DrainHosts>): Promise<HostDrainOutcome> =>
+      hostDrains.begin(own, options)
+    return releases.run(grant, toHostEdit(this.#deps, options.host, disable, write), request)
   }
 
   undrainHost(
     grant: Grant<DrainHosts>,
-    options: GuardOptions,
+    request: ReleaseRequest,
     { host, ifReady, heardWithinMs, ...whose }: HostUndrainRequest,
-  ): Promise<Guarded<HostDrainOutcome>> {
-    const { changeRisks, hostDrains } = this.#deps
-    const query = changeRisks.createQuery({ ...options, kind: 'way_out' })
-    const request = { ...whose, user: grant.account }
+  ): Promise<Released<HostDrainOutcome>> {
+    const { releases, hostDrains } = this.#deps
     const undrain = (instance: Instance): Instance =>
-      withEndedRules(instance, (rule) => endsHostDrain(rule, request))
-    const assess = (): Promise<RiskReport> => changeRisks.ofHost(grant, query, host, undrain)
-    return this.#run(grant, query, assess, (own) =>
+      withEndedRules(instance, (rule) => endsHostDrain(rule, { ...whose, user: grant.account }))
+    const write = (own: Grant<DrainHosts>): Promise<HostDrainOutcome> =>
       ifReady
         ? hostDrains.endIfReady(own, host, whose, heardWithinMs)
-        : hostDrains.end(own, host, whose),
-    )
+        : hostDrains.end(own, host, whose)
+    return releases.run(grant, toHostEdit(this.#deps, host, undrain, write), request)
+  }
+
+  /** Returns the risks of editing the instances on a host, and changes nothing. */
+  previewHostEdit(
+    grant: Grant<Action>,
+    request: ReleaseRequest,
+    host: string,
+    edit: (instance: Instance) => Instance,
+  ): Promise<RiskReport> {
+    const change = toHostEdit(this.#deps, host, edit, () => Promise.resolve())
+    return this.#deps.releases.preview(grant, { ...change, sync: () => Promise.resolve() }, request)
   }
 
   async setNamespaceAlias(
@@ -195,27 +211,17 @@ export class GuardedChanges {
     options: GuardOptions,
     { id, alias, check }: AliasRequest,
   ): Promise<Guarded<Awaited<ReturnType<Namespaces['setAlias']>>>> {
-    const { changeRisks, namespaces, durable } = this.#deps
+    const { changeRisks, namespaces, durable, guard } = this.#deps
     const query = changeRisks.createQuery({ ...options, kind: 'other' })
     await durable.afterSync(grant, () => undefined)
     const assess = (): Promise<RiskReport> => changeRisks.ofNamespaceAlias(grant, query, id, alias)
-    return this.#run(grant, query, assess, (own) => namespaces.setAlias(own, id, alias, check))
-  }
-
-  /** Judges and writes a change that needs no trial. */
-  async #run<W extends Action, Outcome>(
-    grant: Grant<W>,
-    query: RiskQuery,
-    assess: () => Promise<RiskReport>,
-    write: (grant: Grant<W>) => MaybePromise<Outcome>,
-  ): Promise<Guarded<Outcome>> {
-    if (!mayBeRefused(query)) {
-      const report = await tryAssessing(assess)
-      return { report, outcome: await write(grant) }
+    const write = async (own: Grant<AdminAction>, report: RiskReport | undefined) => {
+      return { report, outcome: await namespaces.setAlias(own, id, alias, check) }
     }
-    return this.#deps.guard.run(grant, async () => {
+    if (!mayBeRefused(query)) return write(grant, await tryAssessing(assess))
+    return guard.run(grant, async () => {
       const report = throwIfRefused(await assess())
-      return { write: async (own) => ({ report, outcome: await write(own) }) }
+      return { write: (own: Grant<AdminAction>) => write(own, report) }
     })
   }
 

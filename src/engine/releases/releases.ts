@@ -4,12 +4,14 @@
  * A change says what it would make of each service, and how to write that. From there on, a drain
  * and a whole directory of service files are treated alike:
  *
- * 1. If the change has a risk that refuses it, and that no wait can end, it is refused at once.
- * 2. If it moves traffic or changes a check, instances are tried until
+ * 1. If the change takes traffic away and will not go through step 3, it checks an instance that
+ *    takes over (`core/releases/receivers.ts`). One that fails counts as unhealthy from there on.
+ * 2. If the change has a risk that refuses it, and that no wait can end, it is refused at once.
+ * 3. If it is an `apply` that moves traffic, or if it changes a check, instances are tried until
  *    `core/releases/rollout.ts` is satisfied. Most changes need no trial, and skip this step.
- * 3. The guard judges the change once more, and writes it in the same step.
+ * 4. The guard judges the change once more, and writes it in the same step.
  *
- * Nothing is stored before step 3, and the wait lasts only as long as its request. A release that
+ * Nothing is stored before step 4, and the wait lasts only as long as its request. A release that
  * fails, is cancelled or loses its server therefore leaves nothing behind.
  */
 import { WaitingRoom } from './waiting-room.ts'
@@ -40,6 +42,7 @@ import {
   type Forecast,
   type ServicePlan,
 } from './service-plan.ts'
+import { ReceiverChecks } from './receiver-checks.ts'
 import { Rounds } from './rounds.ts'
 import { Trials, type TrialDeps } from './trials.ts'
 import { NotReadyError, type ServiceTrials } from '../../core/releases/release-errors.ts'
@@ -61,6 +64,8 @@ export interface Change<W extends Action, Outcome> {
    * forecast. Throws if the change has become impossible, or `hasWaited` and is out of date.
    */
   forecast(grant: Grant<W>, hasWaited: boolean): Promise<readonly Forecast[]>
+  /** Called if the change has to wait. The result is disposed when the change has ended. */
+  beginWait?(): Disposable
   /**
    * Writes the latest forecast. `provenKeysOf` returns the instances that have passed a trial in
    * place of their checks. If the change `isJudged`, it must not write anything but that forecast.
@@ -134,7 +139,8 @@ export class Releases {
     if (!mayBeRefused(request)) return release.switchUnguarded()
     const released = await release.trySwitch()
     if (released !== undefined) return released
-    using _ = this.#waiting.enter(grant.client, request.size ?? 0)
+    using _place = this.#waiting.enter(grant.client, request.size ?? 0)
+    using _wait = change.beginWait?.()
     return await release.waitAndSwitch(this.#starts.take(grant.client, this.#deps.clock.now()))
   }
 }
@@ -146,6 +152,7 @@ class Release<W extends Action, Outcome> {
   readonly #request: ReleaseRequest
   readonly #query: RiskQuery
   readonly #trials: Trials
+  readonly #receivers: ReceiverChecks
   readonly #deadline: number
   #grant: Grant<W>
   /** The latest plan of each service, by its ID. */
@@ -165,17 +172,18 @@ class Release<W extends Action, Outcome> {
     this.#request = request
     this.#query = deps.changeRisks.createQuery(request)
     this.#trials = new Trials(deps)
+    this.#receivers = new ReceiverChecks(deps, (ref, label) => this.#isAccepted(ref, label))
     this.#deadline = deps.clock.now() + request.timeoutMs
   }
 
   async preview(): Promise<RiskReport> {
-    await this.#plan()
+    await this.#plan({ checksReceivers: false })
     return this.#assessBest(false)
   }
 
   /** Makes a change that nothing can refuse. It waits neither for trials nor for other changes. */
   async switchUnguarded(): Promise<Released<Outcome>> {
-    await this.#plan()
+    await this.#plan({ checksReceivers: false })
     const trials = this.#judgeTrials()
     const report = await tryAssessing(() => this.#assess(trials))
     const outcome = await this.#change.write(this.#grant, provenKeysIn(trials), false)
@@ -256,10 +264,11 @@ class Release<W extends Action, Outcome> {
   }
 
   /** Plans again the services that have changed since their latest plan. */
-  async #plan(): Promise<void> {
+  async #plan({ checksReceivers } = { checksReceivers: true }): Promise<void> {
+    const forecasts = await this.#forecast(checksReceivers)
     const pace = createPacer(this.#deps.clock)
     const plans = new Map<string, ServicePlan>()
-    for (const forecast of await this.#change.forecast(this.#grant, this.#phase !== 'first')) {
+    for (const forecast of forecasts) {
       const id = serviceId(forecast.ref)
       const known = this.#plans.get(id)
       await pace()
@@ -269,11 +278,20 @@ class Release<W extends Action, Outcome> {
     await pace()
   }
 
+  async #forecast(checksReceivers: boolean): Promise<readonly Forecast[]> {
+    const forecasts = await this.#change.forecast(this.#grant, this.#phase !== 'first')
+    return checksReceivers ? this.#receivers.verify(forecasts) : forecasts
+  }
+
+  #isAccepted(ref: ServiceRef, label: NameLabel): boolean {
+    const { accepted } = this.#request
+    if (!mayBeRefused(this.#request)) return true
+    return accepted.size > 0 && accepted.has(this.#nameOf(ref, label))
+  }
+
   #planService(forecast: Forecast, known: ServicePlan | undefined): ServicePlan {
-    const { accepted, isStrict } = this.#request
-    const isAccepted = (label: NameLabel): boolean =>
-      !mayBeRefused(this.#request) ||
-      (accepted.size > 0 && accepted.has(this.#nameOf(forecast.ref, label)))
+    const { isStrict } = this.#request
+    const isAccepted = (label: NameLabel): boolean => this.#isAccepted(forecast.ref, label)
     const startingKeys = this.#phase === 'last' ? new Set<never>() : known?.rollout.startingKeys
     return planService(forecast, { isAccepted, isStrict, startingKeys })
   }

@@ -22,6 +22,12 @@ export interface ServiceEdit<Outcome> {
   write(grant: Grant<WriteService>): MaybePromise<Outcome>
 }
 
+/** Returns the forecast of a change to a service that exists. */
+export function forecastIntent(before: RegistryService, intent: IntendedChange): Forecast {
+  const after = applyIntent(before, intent)
+  return { ref: before.ref, before, after, triesGainers: false, takenNames: [], givenPasswords: [] }
+}
+
 export function forecastEdit(
   ref: ServiceRef,
   before: RegistryService | undefined,

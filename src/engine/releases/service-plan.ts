@@ -14,6 +14,8 @@ export interface Forecast extends ServiceChange {
   readonly triesGainers: boolean
   /** The names that the service takes over from other services. */
   readonly takenNames: readonly NameLabel[]
+  /** The instances that a definition lists. */
+  readonly listedKeys?: ReadonlySet<InstanceKey>
   /** The secrets of checks that the request itself contains, as opposed to stored ones. */
   readonly givenPasswords: readonly string[]
 }
@@ -36,16 +38,17 @@ export function planService(forecast: Forecast, options: Options): ServicePlan {
   const { ref, before = emptyService(ref), after, triesGainers, takenNames } = forecast
   if (after === undefined || !(triesGainers || changesChecks(before.settings, after.settings)))
     return { forecast, rollout: NOTHING_TO_TRY }
-  const rollout = planRollout({ before, after, triesGainers, takenNames, ...options })
+  const { listedKeys = new Set() } = forecast
+  const rollout = planRollout({ before, after, triesGainers, takenNames, listedKeys, ...options })
   return { forecast, rollout }
 }
 
 /** Returns the service as the switch would leave it now. */
 export function afterSwitch(
-  { forecast: { ref, after } }: ServicePlan,
+  { forecast: { ref, after, failedReceivers } }: ServicePlan,
   provenKeys: ReadonlySet<InstanceKey>,
 ): ServiceChange {
-  return { ref, after: after && withHealthy(after, provenKeys) }
+  return { ref, after: after && withHealthy(after, provenKeys), failedReceivers }
 }
 
 /**
@@ -59,8 +62,8 @@ export function afterBestWait(
   { forecast, rollout }: ServicePlan,
   awaitsSelectors: boolean,
 ): ServiceChange {
-  const { ref, before, after, triesGainers } = forecast
-  if (after === undefined || !triesGainers) return { ref, after }
+  const { ref, before, after, triesGainers, failedReceivers } = forecast
+  if (after === undefined || !triesGainers) return { ref, after, failedReceivers }
   if (awaitsSelectors && rollout.groups.some(({ gainers }) => gainers.length === 0))
     return { ref, after: before }
   const pending = after.instances.list.filter((instance) => instance.pending === true)

@@ -5,23 +5,14 @@ import { findClaimant } from '../../core/dns/stored/record-tree.ts'
 import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
 import type { UsedName } from '../../core/dns/callers/name-use.ts'
 import type { NamespaceId } from '../../core/registry/ids.ts'
-import { isSameMetadata, type Instance } from '../../core/registry/instance.ts'
-import { canonicalHostOf } from '../../core/registry/instances.ts'
-import { findService, type RegistryService, type ServiceRef } from '../../core/registry/state.ts'
+import { findService, serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { listAffectedNames } from '../../core/risks/affected-names.ts'
 import type { ClientKind } from '../../core/risks/client-kinds.ts'
 import { compareName, type Comparison } from '../../core/risks/compare-name.ts'
-import type { NameView } from '../../core/risks/name-view.ts'
-import { findNamesWithReplicas } from '../../core/risks/replica-risks.ts'
 import type { Risk, RiskReport } from '../../core/risks/risk.ts'
 import { listLabels, type ServiceChange } from '../../core/risks/service-view.ts'
-import { findEmptyShares, findLiftedZeroShares } from '../../core/risks/share-risks.ts'
-import { findGainersWithSharedTargets } from '../../core/releases/shared-target-risks.ts'
 import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
-import { applyIntent } from '../../core/routing/impact.ts'
-import { compareServices } from '../../core/risks/service-impact.ts'
 import type { GuardRequest } from '../../core/risks/exceptions.ts'
-import { canonicalHost } from '../../kernel/address.ts'
 import type { Action, AdminAction, WriteRecords } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
 import type { Namespaces } from '../namespaces/namespaces.ts'
@@ -34,13 +25,11 @@ import { ScanQueue } from '../time/scan-queue.ts'
 import type { LocalNames } from './local-names.ts'
 import { reportRisks, withoutDot, type RiskReporterDeps } from './risk-reporter.ts'
 import { UpstreamFacts } from './upstream-facts.ts'
-import { isInService } from '../../core/routing/instance-status.ts'
-import { findExcludedClusterRisk } from './excluded-cluster-risks.ts'
+import { findServiceRisks } from './service-risks.ts'
+import { findSubscriberRisks } from './subscriber-risks.ts'
 
 interface Deps
-  extends
-    RiskReporterDeps,
-    Pick<EnginePorts, 'upstream' | 'hasTransfers' | 'listSecondaries' | 'zones'> {
+  extends RiskReporterDeps, Pick<EnginePorts, 'upstream' | 'hasTransfers' | 'listSecondaries'> {
   readonly registry: Pick<Registry, 'snapshot'>
   readonly namespaces: Pick<Namespaces, 'aliases'>
   readonly store: RecordStore
@@ -52,6 +41,8 @@ interface Deps
 
 /** Every change is judged, and one client such as Ansible may send hundreds at once. */
 const QUEUED_MAX = { total: 2_000, perClient: 1_000 } as const
+
+const FAILED_RECEIVERS_MAX = 5
 
 /** One change for whose risks a caller asks, and may ask again after a conflict. */
 export interface RiskQuery extends GuardRequest {
@@ -100,35 +91,10 @@ export class ChangeRisks {
     services: readonly ServiceChange[],
   ): Promise<RiskReport> {
     const found = await this.#queue(grant, { services }, query.upstream)
-    await this.#addExcludedClusters(found, services)
+    found.risks.push(...(await findSubscriberRisks(this.#deps, found.before, services)))
     const mayChange = services.every(({ ref }) => grant.toWrite(ref) !== undefined)
     await this.#decide(grant, found, query.upstream, mayChange)
-    return this.#report(grant, query, found)
-  }
-
-  /** Edits the instances on a host, in all services that the caller may write. */
-  async ofHost(
-    grant: Grant<Action>,
-    query: RiskQuery,
-    host: string,
-    change: (instance: Instance) => Instance,
-  ): Promise<RiskReport> {
-    const address = canonicalHost(host)
-    const isOnHost = (one: Instance): boolean => canonicalHostOf(one) === address
-    const edit = (one: Instance): Instance => (isOnHost(one) ? change(one) : one)
-    const services: ServiceChange[] = []
-    const { clock, localNames, registry, zones } = this.#deps
-    function* collect(): Generator<undefined, void> {
-      for (const ref of localNames.listServicesAt(address)) {
-        const service = grant.toWrite(ref) && findService(registry.snapshot, ref)
-        if (service !== undefined) services.push({ ref, after: applyIntent(service, { edit }) })
-        yield undefined
-      }
-    }
-    // The services at an address are those of the DNS table, which may lag behind the registry.
-    await zones.whenPublished?.('all')
-    await this.#scans.enqueue(grant.client, () => runSliced(clock, collect()))
-    return this.ofServices(grant, query, services)
+    return this.#report(grant, query, { ...found, risks: withFailedReceivers(found, services) })
   }
 
   async ofNamespaceAlias(
@@ -158,18 +124,6 @@ export class ChangeRisks {
     const found = await runSliced(this.#deps.clock, this.#find({ draft }, query.upstream))
     await this.#decide(grant, found, query.upstream, asksUpstream)
     return this.#report(grant, query, found)
-  }
-
-  /** A drain that moves a route to another step serves that route's purpose, and does not count. */
-  async #addExcludedClusters(found: Findings, services: readonly ServiceChange[]): Promise<void> {
-    for (const { ref, after } of services) {
-      const before = found.before.services.find(ref)
-      if (!before || !after || isSameMetadata(before.settings.metadata, after.settings.metadata))
-        continue
-      const name = this.#deps.localNames.nameOf(ref)
-      const risk = await findExcludedClusterRisk(this.#deps, name, before, after)
-      if (risk !== undefined) found.risks.push(risk)
-    }
   }
 
   /** Adds the risks of the names that depend on the upstream servers. */
@@ -204,7 +158,7 @@ export class ChangeRisks {
     for (const change of services) {
       before.services.put({ ref: change.ref, after: findService(registry.snapshot, change.ref) })
       after.services.put(change)
-      yield void found.risks.push(...this.#findServiceRisks(before, change))
+      yield void found.risks.push(...findServiceRisks(this.#deps, before, change))
     }
     const namesOf = (ref: ServiceRef): readonly string[] => {
       const labels = [before, after].flatMap((view) => listLabels(view.services.find(ref)))
@@ -249,45 +203,6 @@ export class ChangeRisks {
     return node && findClaimant(node)
   }
 
-  /** Returns the risks that the answers of a service's names do not show. */
-  #findServiceRisks(view: NameView, { ref, after }: ServiceChange): readonly Risk[] {
-    const { localNames, clock, answers } = this.#deps
-    const before = view.services.find(ref)
-    if (before === undefined || before === after) return []
-    const name = localNames.nameOf(ref)
-    if (after === undefined) {
-      // Subscribers lose a deleted service even if another service takes over its DNS name.
-      const holder = view.lookup(name)
-      const hasName = holder.kind === 'service' && holder.service === before
-      return [{ kind: 'has_subscribers', name: hasName ? name : localNames.hashNameOf(ref) }]
-    }
-    const context = { now: clock.wall(), policy: answers }
-    const onCanary = compareServices(before, after, context).sitesAtRisk.filter(
-      ({ reason }) => reason === 'site_on_canary',
-    )
-    return [
-      ...(removesPrimary(before, after) ? [{ kind: 'primary_removed', name } as const] : []),
-      ...findNamesWithReplicas(before, after).map((label): Risk => {
-        return { kind: 'writes_to_replica', name: localNames.nameOf(ref, label) }
-      }),
-      ...findGainersWithSharedTargets(before, after).map(
-        ({ label, instance, checkTarget }): Risk => {
-          const labelled = localNames.nameOf(ref, label)
-          return { kind: 'check_target_shared', name: labelled, instance, checkTarget }
-        },
-      ),
-      ...findEmptyShares(before, after).map(({ selector, percent }): Risk => {
-        return { kind: 'empty_share', name, selector, percent }
-      }),
-      ...findLiftedZeroShares(before, after).map((selector): Risk => {
-        return { kind: 'zero_share_lifted', name, selector }
-      }),
-      ...onCanary.map(({ name: label, site }): Risk => {
-        return { kind: 'site_on_canary', name: localNames.nameOf(ref, label), site }
-      }),
-    ]
-  }
-
   #compare(
     name: string,
     { before, after }: Findings,
@@ -326,15 +241,17 @@ export class ChangeRisks {
   }
 }
 
-/**
- * Returns true if a change removes the address of a primary that is in service. The name need not
- * lose its last instance by that, because its route may fall back to the replicas.
- */
-function removesPrimary(before: RegistryService, after: RegistryService): boolean {
-  return before.instances.list.some(
-    (instance) =>
-      before.roles?.get(instance.key) === 'primary' &&
-      isInService(instance) &&
-      after.instances.atAddress(instance).length === 0,
-  )
+/** Explains the risks of a service whose instances still look healthy, but have just failed. */
+function withFailedReceivers(
+  { risks, before }: Findings,
+  services: readonly ServiceChange[],
+): Risk[] {
+  const failing = services.filter(({ failedReceivers }) => failedReceivers !== undefined)
+  if (failing.length === 0) return risks
+  const byService = new Map(failing.map((it) => [serviceId(it.ref), it.failedReceivers]))
+  return risks.map((risk) => {
+    const answer = before.lookup(risk.name)
+    const failed = answer.kind === 'service' && byService.get(serviceId(answer.service.ref))
+    return failed ? { ...risk, failedReceivers: failed.slice(0, FAILED_RECEIVERS_MAX) } : risk
+  })
 }

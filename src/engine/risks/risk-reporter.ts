@@ -6,10 +6,12 @@
  * names that the user may not read. A hidden risk refuses like any other.
  */
 import { formatCaller, type NameUse, type UsedName } from '../../core/dns/callers/name-use.ts'
+import type { ClusterName } from '../../core/registry/ids.ts'
 import type { ServiceRef } from '../../core/registry/state.ts'
 import type { NameViews } from '../../core/risks/compare-name.ts'
 import { findException, isDeletion, type GuardRequest } from '../../core/risks/exceptions.ts'
-import { findRiskFacts, type Place } from '../../core/risks/risk-facts.ts'
+import { findRiskFacts, leadsToExtraName } from '../../core/risks/risk-facts.ts'
+import type { Place } from '../../core/routing/min-healthy.ts'
 import type { Risk, RiskReport, UnknownUse } from '../../core/risks/risk.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -26,6 +28,8 @@ interface Subscriber {
   readonly ip: string
   readonly app: string
   readonly agent: string
+  /** The clusters for which it has asked. Absent if it has sent no filter. */
+  readonly clusters?: readonly ClusterName[] | undefined
 }
 
 export interface RiskReporterDeps {
@@ -53,13 +57,15 @@ export async function reportRisks(
   found: FoundRisks,
 ): Promise<Report> {
   const { clock, nameUses } = deps
-  const deletions = found.risks.filter(({ kind }) => isDeletion(kind))
+  const byUse = found.risks.filter(
+    ({ kind, name }) => isDeletion(kind) || leadsToExtraName(name, found),
+  )
   const subjects = await runSliced(
     clock,
-    mapInSteps(deletions, ({ name }) => found.subjectOf(name)),
+    mapInSteps(byUse, ({ name }) => found.subjectOf(name)),
   )
   const observed = subjects.length === 0 ? undefined : await nameUses.read(grant, subjects)
-  const uses = new Map(deletions.map((risk, i) => [risk, observed?.uses[i]]))
+  const uses = new Map(byUse.map((risk, i) => [risk, observed?.uses[i]]))
   const builder = new ReportBuilder(grant, request, found)
   await runSliced(clock, sortRisks(builder, found, uses, observed?.unknownReason))
   const report = builder.finish()
@@ -118,7 +124,7 @@ class ReportBuilder {
 
   addRisk(risk: Risk, use: NameUse | undefined): void {
     const isReadable = mayRead(this.#grant, this.#found, risk.name)
-    const refuses = !this.#accepts(risk.name, isReadable) && !this.#isExcepted(risk)
+    const refuses = !this.#accepts(risk.name, isReadable) && !this.#isExcepted(risk, use)
     this.#counts.risks++
     if (refuses) this.#counts.refusals++
     const list = refuses ? this.#refusing : this.#warnings
@@ -158,10 +164,12 @@ class ReportBuilder {
     return isNamed || this.#request.acceptsAll
   }
 
-  #isExcepted(risk: Risk): boolean {
+  #isExcepted(risk: Risk, use: NameUse | undefined): boolean {
     const { kind, isStrict } = this.#request
     if (isStrict) return false
-    const facts = findRiskFacts(risk, kind, this.#found, this.#found.listRemembered)
+    const { listRemembered } = this.#found
+    const context = { change: kind, isAsked: use?.isAsked === true, listRemembered }
+    const facts = findRiskFacts(risk, this.#found, context)
     return findException(risk.kind, kind, facts) !== undefined
   }
 }

@@ -14,7 +14,8 @@ import {
   withoutDrains,
   withoutRules,
 } from '../../core/registry/rules/apply-rules.ts'
-import type { Rule } from '../../core/registry/rules/rule.ts'
+import { rememberedBy } from '../../core/registry/rules/host-drains.ts'
+import { isHostRule, type Rule } from '../../core/registry/rules/rule.ts'
 import {
   encodeRules,
   readRules,
@@ -30,6 +31,7 @@ import {
   type Subject,
 } from '../../core/registry/rules/subject.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
+import { readInstanceKey } from '../../core/registry/storage-format.ts'
 import type { EntryChange } from '../../core/store/write.ts'
 import { canonicalHost } from '../../kernel/address.ts'
 import { millis } from '../../kernel/brand.ts'
@@ -68,6 +70,8 @@ export class RuleBook implements Disposable {
   readonly #byHost = new Map<string, Map<string, RuleEntry>>()
   /** The entries of addresses, by service ID and then by store key. */
   readonly #byService = new Map<string, Map<string, RuleEntry>>()
+  /** The entries of hosts, by each service of which they remember an instance, and by store key. */
+  readonly #byRemembered = new Map<string, Map<string, RuleEntry>>()
   readonly #entryOf = new WeakMap<Rule, RuleEntry>()
   /** The characters that each account's rules take. */
   readonly #lengths = new Map<string | undefined, number>()
@@ -105,6 +109,14 @@ export class RuleBook implements Disposable {
   listSubjectsOf(ref: ServiceRef): readonly Subject[] {
     const entries = this.#byService.get(serviceId(ref))?.values() ?? []
     return Array.from(entries, ({ subject }) => subject)
+  }
+
+  /**
+   * Returns the rules of the hosts that have had an instance of a service when they were drained.
+   */
+  listHostRulesOf(ref: ServiceRef): readonly Rule[] {
+    const entries = this.#byRemembered.get(serviceId(ref))?.values() ?? []
+    return [...entries].flatMap(({ rules }) => rules)
   }
 
   /** Returns the stored rules of a subject, including those that have expired. */
@@ -174,6 +186,9 @@ export class RuleBook implements Disposable {
   #put(entry: RuleEntry): void {
     const { subject, rules } = entry
     for (const rule of this.get(subject)) this.#count(rule, -1)
+    for (const id of listRememberedServices(this.get(subject)))
+      index(this.#byRemembered, id, { ...entry, rules: NO_RULES })
+    for (const id of listRememberedServices(rules)) index(this.#byRemembered, id, entry)
     for (const rule of rules) {
       this.#count(rule, 1)
       this.#entryOf.set(rule, entry)
@@ -228,6 +243,11 @@ export class RuleBook implements Disposable {
     if (rulesOf(instance).every((rule) => this.isLive(rule))) this.#scheduleEnd(ref, instance)
     else this.#refresh([{ ref, key, instance }])
   }
+}
+
+function listRememberedServices(rules: readonly Rule[]): readonly string[] {
+  const keys = rules.filter(isHostRule).flatMap(rememberedBy)
+  return keys.map((key) => serviceId(readInstanceKey(key).ref))
 }
 
 /** Adds an entry to a group, or removes it if it has no rules. */

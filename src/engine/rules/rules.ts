@@ -111,9 +111,7 @@ export class Rules {
    */
   listRemembered(ref: ServiceRef): readonly Pick<Instance, 'ip' | 'port'>[] {
     const prefix = instanceRecordPrefix(ref)
-    const ofHosts = [...this.#deps.book.entries()]
-      .flatMap(({ rules }) => rules)
-      .concat(this.#deps.former.listHostRules())
+    const ofHosts = [...this.#deps.book.listHostRulesOf(ref), ...this.#deps.former.listHostRules()]
       .filter(isHostRule)
       .flatMap((rule) => rememberedBy(rule).filter((key) => key.startsWith(prefix)))
       .map((key) => splitInstanceKey(readInstanceKey(key).key))

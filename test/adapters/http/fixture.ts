@@ -180,8 +180,8 @@ export class HttpFixture implements AsyncDisposable {
       },
     )
     this.#started = this.member.start().then(() => this.member.notifier?.setStatic([]))
-    const { stalls, returnChecks, checkTests } = this.member
-    returnChecks.run = this.#paced(returnChecks.run.bind(returnChecks))
+    const { stalls, trials, checkTests } = this.member
+    trials.run = this.#paced(trials.run.bind(trials))
     checkTests.whenFirstChecked = this.#paced(checkTests.whenFirstChecked.bind(checkTests))
     this.admission =
       overrides.admission ?? new HttpAdmission(DEFAULT_ADMISSION_LIMITS, realTurns(), stalls)

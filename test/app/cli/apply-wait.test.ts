@@ -4,7 +4,6 @@ import type { AddressInfo } from 'node:net'
 import { expect, test } from 'vitest'
 import { waitUntilStoppable } from '../../../src/app/cli/apply/wait-until-stoppable.ts'
 import { waitUntilUp } from '../../../src/app/cli/apply/wait-until-up.ts'
-import type { ServiceRef } from '../../../src/core/registry/state.ts'
 import { HttpFixture } from '../../adapters/http/fixture.ts'
 
 test('apply --wait warns of a silent member, and succeeds', async () => {
@@ -41,7 +40,7 @@ test('apply --wait warns of a silent member, and succeeds', async () => {
   expect(output).toContain('member b did not confirm the change')
 })
 
-test('apply --wait reads many unchanged services at once, and still finds an empty one', async () => {
+test('apply --wait reads many unchanged services at once, and names an empty one', async () => {
   await using http = new HttpFixture()
   const names = Array.from({ length: 60 }, (_, i) => `s${i}`)
   await http.server.inject({ method: 'POST', url: '/nacos/v1/ns/service?serviceName=s0' })
@@ -62,10 +61,14 @@ test('apply --wait reads many unchanged services at once, and still finds an emp
     waitForSignal: async () => true as const,
   }
   const services = names.map((name) => ({
-    ref: { namespace: 'public', group: 'DEFAULT_GROUP', name } as ServiceRef,
-    isChanged: false,
+    namespace: 'public',
+    service: `DEFAULT_GROUP@@${name}`,
+    dns: `${name}.nacos`,
+    changed: false,
+    changes: [],
+    notes: [],
   }))
-  expect(await waitUntilUp(services, { leftMs: 0, timeoutSeconds: 0 }, context)).toBe(1)
-  expect(output).toMatch(/^s0\.nacos is .*\ncairn: .* 1 name is not up/)
+  expect(await waitUntilUp(services, { leftMs: 0, timeoutSeconds: 0 }, context)).toBe(0)
+  expect(output).toMatch(/s0\.nacos is .*; this command has not changed it\n$/)
   expect(requests).toBe(2)
 })

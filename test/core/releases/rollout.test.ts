@@ -106,6 +106,7 @@ function judge(row: Row): string {
       after: changed,
       triesGainers: true,
       isStrict,
+      listedKeys: new Set(changed.instances.list.map(({ key }) => key)),
       takenNames: takes === undefined ? [] : [takes],
       isAccepted: (label) => (label ?? 'shop') === accepts,
       startingKeys,

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { Instances } from '../../../src/core/registry/instances.ts'
 import { OWNER_KEY } from '../../../src/core/registry/owners.ts'
 import { emptyService } from '../../../src/core/registry/state.ts'
-import { findReplacement } from '../../../src/core/risks/replacement.ts'
+import { findReplacement, toStop } from '../../../src/core/risks/replacement.ts'
+import { applyIntent } from '../../../src/core/routing/impact.ts'
 import { millis } from '../../../src/kernel/brand.ts'
 import { instance, ref } from '../registry/build.ts'
 
@@ -22,5 +23,6 @@ test.each([
   const stopping = instance(1, own)
   const instances = Instances.of([stopping, ...others.map((fields) => instance(2, fields))])
   const service = { ...emptyService(ref('web')), instances }
-  expect(findReplacement(service, [stopping], UNIT)).toBe(expected)
+  const after = applyIntent(service, toStop([stopping], UNIT))
+  expect(findReplacement(service, after, [stopping], UNIT)).toBe(expected)
 })

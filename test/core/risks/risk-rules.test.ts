@@ -45,6 +45,7 @@ function service(healthy: string, name = NAME): AliasEnd {
     service: emptyService(ref('web')),
     extraName: undefined,
     isUp: healthy !== 'down',
+    failsOpen: false,
     addressTypes: words.flatMap((word) => (word === 'A' || word === 'AAAA' ? TYPE[word] : [])),
     targets: words.filter((word) => word.endsWith('.')),
     hasOnlyHosts: false,

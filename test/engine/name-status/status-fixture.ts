@@ -43,6 +43,7 @@ export class StatusFixture {
           typeof ref !== 'string' && this.queried.delete(ref.name) ? '' : undefined,
       },
       subscriptions: { hasClients: ({ name }) => this.subscribed.has(name) },
+      rules: { listRemembered: () => [] },
       cutOff: { isKept: () => false, onChange: () => {} },
       gaps: { hasUnchecked: () => false, onChange: () => {} },
       lateness: {

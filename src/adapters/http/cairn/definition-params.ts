@@ -28,7 +28,10 @@ const SERVICES_MAX = 10_000
 /** How long parsing may hold the main thread. Adapters may not import the engine's pacer. */
 const SLICE_MS = 4
 
-export type SharedOptions = Pick<DefinitionRequest, 'owner' | 'isForce' | 'isByOwnUnit'>
+export type SharedOptions = Pick<
+  DefinitionRequest,
+  'owner' | 'isForce' | 'isByOwnUnit' | 'removesUnlisted'
+>
 
 export function optionalOwner(params: RequestParams): string | undefined {
   const text = optionalParam(params, 'owner')
@@ -81,6 +84,7 @@ export async function toTargets(
       serviceName,
       definition: json,
       prune,
+      removeUnlisted,
     } = asObject<ReleasedServiceJson>(item)
     const ref = parseServiceRef(
       withMultipartFields(new Map(), [
@@ -91,7 +95,8 @@ export async function toTargets(
     if (targets.has(serviceId(ref))) throw invalid(`the service ${ref.name} is listed twice`)
     if (prune !== undefined && typeof prune !== 'boolean')
       throw invalid('prune must be true or false')
-    targets.set(serviceId(ref), toTarget(deps, grant, { ref, json, isPrune: prune }, options))
+    const own = { ...options, removesUnlisted: removeUnlisted === true }
+    targets.set(serviceId(ref), toTarget(deps, grant, { ref, json, isPrune: prune }, own))
     if (Math.abs(clock.wall() - resumedAt) < SLICE_MS) continue
     await new Promise<void>((resolve) => void clock.after(millis(0), resolve))
     resumedAt = clock.wall()

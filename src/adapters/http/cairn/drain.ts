@@ -27,7 +27,7 @@ import { invalid } from '../../../kernel/errors.ts'
 import { otherDrainsToJson, parseLabel, parseUndrainOptions } from './rules.ts'
 import type { RegistryService } from '../../../core/registry/state.ts'
 import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
-import { disable } from '../../../core/routing/impact.ts'
+import { disable, drainFromDns } from '../../../core/routing/impact.ts'
 import type { WriteService } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 
@@ -75,7 +75,8 @@ function beginEndpoint(deps: HttpDeps): AnyEndpoint {
           addresses: [address],
           intend(service) {
             const instances = select(service)
-            return { edit: (one) => (instances.includes(one) ? disable(one) : one) }
+            const takeOut = address.coversNacos ? disable : drainFromDns
+            return { edit: (one) => (instances.includes(one) ? takeOut(one) : one) }
           },
           write,
         },

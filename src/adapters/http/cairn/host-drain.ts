@@ -12,7 +12,7 @@ import { writesService } from '../auth-actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
 import type { DrainHosts } from '../../../engine/auth/actions.ts'
 import type { HostDrainOutcome } from '../../../engine/rules/host-drains.ts'
-import { guardedEndpoint, guardToJson, parseGuard, parseGuardOptions } from './guard.ts'
+import { guardedEndpoint, guardToJson, parseGuard } from './guard.ts'
 import { otherDrainsToJson, parseLabel, parseUndrainOptions } from './rules.ts'
 
 /** Returns the endpoints that begin and end a host's drain. */
@@ -50,16 +50,16 @@ export function hostDrainEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   }
   const begin = guardedEndpoint(deps, {
     route: 'POST /hosts/drain',
-    parse: ({ params }) => ({
-      host: parseHost(requiredParam(params, 'ip')),
-      label: parseLabel(params),
-      keeps: booleanParam(params, 'keep', true),
-      allowsEmpty: booleanParam(params, 'allowEmpty', false),
-      options: parseGuardOptions(params),
+    parse: (http) => ({
+      host: parseHost(requiredParam(http.params, 'ip')),
+      label: parseLabel(http.params),
+      keeps: booleanParam(http.params, 'keep', true),
+      allowsEmpty: booleanParam(http.params, 'allowEmpty', false),
+      begin: parseGuard(http),
     }),
     access: drainsHosts,
-    async handle({ options, ...request }, grant) {
-      const result = await guardedChanges.drainHost(grant, options, request)
+    async handle({ begin: beginChange, ...request }, grant) {
+      const result = await guardedChanges.drainHost(grant, beginChange('drain_host'), request)
       return jsonReply({
         ...report(grant, request.host, 'drained', result.outcome),
         clearInMs: hostDrains.clearInMs(result.outcome.instances),

@@ -38,7 +38,7 @@ import { setCheck } from '../../../core/registry/checkers/check-updates.ts'
 import { parseInstance } from '../../../core/nacos/parse-instance.ts'
 import { PENDING_HEALTH } from '../../../core/health/health-precedence.ts'
 import { millis } from '../../../kernel/brand.ts'
-import { parseGuardOptions } from './guard.ts'
+import { parseGuard, parseGuardOptions } from './guard.ts'
 import type { Impact } from '../../../core/risks/service-impact.ts'
 
 /** As many as PUT /service/weights changes at once. */
@@ -50,19 +50,17 @@ const NO_IMPACT: Impact<string> = { namesAtRisk: [], namesOnZeroShare: [], sites
 export function impactEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   const host = apiEndpoint({
     route: 'POST /host/impact',
-    parse: ({ params }) => ({
-      ip: parseHost(requiredParam(params, 'ip')),
-      isUndrain: booleanParam(params, 'undrain', false),
-      options: parseGuardOptions(params),
+    parse: (http) => ({
+      ip: parseHost(requiredParam(http.params, 'ip')),
+      isUndrain: booleanParam(http.params, 'undrain', false),
+      begin: parseGuard(http),
     }),
     access: listsNamespaces,
-    async handle({ ip, isUndrain, options }, grant) {
-      const query = deps.changeRisks.createQuery({
-        ...options,
-        kind: isUndrain ? 'way_out' : 'drain_host',
-      })
+    async handle({ ip, isUndrain, begin }, grant) {
+      const request = begin(isUndrain ? 'way_out' : 'drain_host')
       const edit = isUndrain ? (one: Instance) => undrain(one, HOST_LABEL) : disable
-      return jsonReply(risksToJson(await deps.changeRisks.ofHost(grant, query, ip, edit)))
+      const report = await deps.guardedChanges.previewHostEdit(grant, request, ip, edit)
+      return jsonReply(risksToJson(report))
     },
   })
   const namespace = apiEndpoint({

@@ -9,7 +9,9 @@ import type {
 } from '../../../api/definitions.ts'
 import { DefinitionsError } from '../../../core/releases/release-errors.ts'
 import { booleanParam } from '../../../core/nacos/params.ts'
-import { groupedName } from '../../../core/registry/state.ts'
+import { groupedName, type RegistryService } from '../../../core/registry/state.ts'
+import { listZeroShareNames, sortAdditions } from '../../../core/releases/awaited.ts'
+import { nameOfInstance } from '../../../core/releases/plan.ts'
 import { RefusalError } from '../../../core/risks/refusal.ts'
 import type { Action, ListNamespaces, WriteServices } from '../../../engine/auth/actions.ts'
 import type { Grant } from '../../../engine/auth/authorizer.ts'
@@ -122,7 +124,7 @@ function errorsToJson({ errors }: DefinitionsError): ChangeErrorJson['errors'] {
 function planToJson(
   deps: HttpDeps,
   grant: Grant<Action>,
-  { ref, before, plan, notes, movedNames, leftUnhealthy }: DefinitionForecast,
+  { ref, before, after, plan, notes, movedNames, leftUnhealthy }: DefinitionForecast,
   isWritten: boolean,
 ): ServicePlanJson {
   const { serviceQueries, naming, freeTimes } = deps
@@ -144,7 +146,21 @@ function planToJson(
     movedNames: movedNames.length > 0 ? movedNames : undefined,
     leftUnhealthy: addresses.length > 0 ? addresses : undefined,
     clearInMs: freeTimes.clearInMs(ref),
+    ...(mayRead && after && awaitedToJson(before, after)),
     unlisted: unlisted.length > 0 ? (mayRead ? unlisted : []) : undefined,
+  }
+}
+
+function awaitedToJson(
+  before: RegistryService | undefined,
+  after: RegistryService,
+): Pick<ServicePlanJson, 'addedToTraffic' | 'addedAtZeroShare' | 'zeroShareNames'> {
+  const { inTraffic, onTrial } = sortAdditions(before, after)
+  const labels = listZeroShareNames(after)
+  return {
+    addedToTraffic: inTraffic.length > 0 ? inTraffic.map(nameOfInstance) : undefined,
+    addedAtZeroShare: onTrial.length > 0 ? onTrial.map(nameOfInstance) : undefined,
+    zeroShareNames: labels.length > 0 ? labels : undefined,
   }
 }
 

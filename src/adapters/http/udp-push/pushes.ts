@@ -157,6 +157,7 @@ export class UdpPushes implements Disposable {
     const watch: Watch = { key, query, receiver, hasPolled: false, ...initial }
     watch.subscription = this.#deps.subscriptions.subscribe(grant, {
       client: receiver.client,
+      clustersText: query.clustersText,
       isPolled: true,
       push: (service, end) => void this.#push(watch, service, end),
     })

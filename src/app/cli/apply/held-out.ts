@@ -54,7 +54,7 @@ function listAdded({ changes }: ServicePlanJson): readonly string[] {
   )
 }
 
-function nameInPlan({ ip, port, cluster }: InstanceJson): string {
+export function nameInPlan({ ip, port, cluster }: InstanceJson): string {
   return formatAddress(ip, port) + (cluster === 'DEFAULT' ? '' : ` in cluster ${cluster}`)
 }
 

@@ -110,11 +110,7 @@ export class Release {
     }
     if (!this.#guard.mayAsk) {
       this.#printRefusal('unlisted')
-      throw new RiskError(
-        "without --owner, Cairn cannot tell a deleted line from another host's file; nothing " +
-          'was changed. Remove the instances with cairn instance delete, or keep them with ' +
-          '--prune=false. To let apply remove them in future, give the files --owner LABEL',
-      )
+      throw new RiskError(describeUnlisted(this.#args.owner))
     }
     await this.#guard.confirm('Remove those instances?')
     for (const target of open) this.#pruned.add(target)
@@ -200,6 +196,17 @@ export class Release {
   }
 }
 
+function describeUnlisted(owner: string | undefined): string {
+  const problem = "Cairn cannot tell a deleted line from another host's file; nothing was changed"
+  const advice = 'Remove the instances with cairn instance delete, or keep them with --prune=false'
+  if (owner === undefined) {
+    const future = 'To let apply remove them in future, give the files --owner LABEL'
+    return `without --owner, ${problem}. ${advice}. ${future}`
+  }
+  const adoption = 'To adopt them, apply the files once with those instances listed'
+  return `those instances have no owner, so ${problem}. ${advice}. ${adoption}`
+}
+
 function addRisks(response: ReleaseResponse, sum: RiskFields): RiskFields {
   return toRiskFields({
     risks: [...(sum.risks ?? []), ...(response.risks ?? [])],
@@ -210,8 +217,14 @@ function addRisks(response: ReleaseResponse, sum: RiskFields): RiskFields {
 }
 
 function toJson({ ref, json, isPrune }: Target, isPruned: boolean): ReleasedServiceJson {
-  const prune = isPruned || isPrune
-  return { namespaceId: ref.namespace, serviceName: groupedName(ref), definition: json, prune }
+  return {
+    namespaceId: ref.namespace,
+    serviceName: groupedName(ref),
+    definition: json,
+    // A server of 0.12.0 knows only `prune`, which means the same without an owner.
+    prune: isPruned || isPrune,
+    removeUnlisted: isPruned || undefined,
+  }
 }
 
 function splitIntoRequests(targets: readonly Target[]): readonly (readonly Target[])[] {

@@ -46,7 +46,7 @@ export async function runApply(
   const heldOutCode = await reportHeldOut(release.applied, context)
   if (heldOutCode !== 0) return heldOutCode
   const listed = targets.filter(({ json }) => json !== undefined)
-  const services = listed.map((target) => ({ ref: target.ref, isChanged: isChanged(target) }))
+  const services = listed.flatMap((target) => release.plans.get(target) ?? [])
   const limit = { leftMs: release.leftMs, timeoutSeconds: args.timeoutSeconds }
   // The default limit is for waits whose end is unknown. The TTL and the grace may exceed it.
   const deadline = args.flags.has('timeout') ? performance.now() + release.leftMs : Infinity

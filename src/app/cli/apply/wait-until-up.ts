@@ -1,79 +1,99 @@
-import type { StatusReason } from '../../../core/routing/status-reasons.ts'
-import type { NameStatusJson, ServiceResponse } from '../../../api/services.ts'
-import { warn } from '../changes.ts'
+/**
+ * The first part of `apply --wait`, which waits until the files' services work.
+ *
+ * - Each instance that the command has added to traffic must become healthy.
+ * - Each name must return a healthy instance, apart from the cases in `judgeName`.
+ * - An instance that was added with a share of 0% gets its first check, and may fail it.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ServicePlanJson } from '../../../api/definitions.ts'
+import type { InstanceJson, NameStatusJson, ServiceResponse } from '../../../api/services.ts'
+import { describeFailure } from '../../../core/registry/check-failures.ts'
 import { NAME_PREFIX } from '../../../core/registry/routing.ts'
-import { groupedName, type ServiceRef } from '../../../core/registry/state.ts'
+import { groupedName } from '../../../core/registry/state.ts'
+import type { StatusReason } from '../../../core/routing/status-reasons.ts'
 import { callRoute } from '../../remote/api-client.ts'
+import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import { countOf, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import type { ProgressWithText } from '../progress.ts'
 import { describeStatus } from '../services/status-text.ts'
-import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
+import { nameInPlan } from './held-out.ts'
 
 const POLL_MS = 250
 const CONCURRENCY = 8
 /** From this many services of a namespace on, its list is cheaper than a request for each. */
 const LISTED_MIN = 50
-/** The reasons of a name that has not had a healthy instance yet. */
-const NEVER_WORKED: ReadonlySet<StatusReason> = new Set([
-  'never_healthy',
-  'starting',
-  'no_instances',
-  'no_match',
-  'no_address',
-])
+/** The reasons of a name that selects no instance. */
+const WITHOUT_INSTANCES: ReadonlySet<StatusReason> = new Set(['no_instances', 'no_match'])
+/** The reasons of a name whose instances have never been healthy. */
+const NEVER_WORKED: ReadonlySet<StatusReason> = new Set(['never_healthy', 'starting', 'no_address'])
 
-interface AppliedService {
-  readonly ref: ServiceRef
-  readonly isChanged: boolean
+/** What keeps one service from being done. Each entry is a line for the user. */
+interface Findings {
+  /** These fail the command at its timeout. */
+  readonly failingNames: readonly string[]
+  readonly failingInstances: readonly string[]
+  /** These are worth waiting for, but fail nothing. */
+  readonly unchecked: readonly string[]
+  readonly warnings: readonly string[]
 }
 
-/**
- * Waits until DNS returns a healthy instance for every name of the services. Returns the exit code,
- * after listing the names that are not up at the timeout. The outage of a service that the command
- * has not changed, and that has worked before, is somebody else's problem and only causes a
- * warning.
- */
+/** Returns the exit code, after listing the names and instances that are not up at the timeout. */
 export async function waitUntilUp(
-  services: readonly AppliedService[],
+  plans: readonly ServicePlanJson[],
   { leftMs, timeoutSeconds }: Readonly<Record<'leftMs' | 'timeoutSeconds', number>>,
   context: ClientCommandContext,
   progress?: ProgressWithText,
 ): Promise<number> {
   const { url, writeStderr } = context
   const deadline = performance.now() + leftMs
-  const unsure = await omitListedAsUp(url, services)
-  const waiting = new Map(unsure.map((it): [AppliedService, readonly string[]] => [it, []]))
-  for (;;) {
-    await forEachConcurrent([...waiting.keys()], CONCURRENCY, async (applied) => {
-      const { ref, isChanged } = applied
-      const query = { namespaceId: ref.namespace, serviceName: groupedName(ref), limit: '1' }
-      const service = await callRoute(url, 'GET /service', query)
-      const problems = listProblems(service)
-      const isAwaited = problems.length > 0 && (isChanged || !hasWorked(service))
-      if (isAwaited) {
-        waiting.set(applied, problems)
+  const waiting = new Map<ServicePlanJson, Findings>()
+  for (let open = await omitListedAsUp(url, plans); ; open = [...waiting.keys()]) {
+    await forEachConcurrent(open, CONCURRENCY, async (plan) => {
+      const findings = examine(plan, await fetchService(url, plan))
+      if (listAwaited(findings).length > 0) {
+        waiting.set(plan, findings)
         return
       }
-      waiting.delete(applied)
-      warn(context, ...problems.map((problem) => `${problem}; this command has not changed it`))
+      waiting.delete(plan)
+      warn(context, ...findings.warnings)
     })
     if (waiting.size === 0) return 0
     if (performance.now() >= deadline) break
     const left = Math.ceil((deadline - performance.now()) / 1_000)
-    const [problem] = [...waiting.values()].flat()
-    const count = `${services.length - waiting.size} of ${services.length} up`
-    progress?.show(`${left} s left, ${count}; ${problem}`)
+    const [problem] = [...waiting.values()].flatMap(listAwaited)
+    progress?.show(
+      `${left} s left, ${plans.length - waiting.size} of ${plans.length} up; ${problem}`,
+    )
     await sleep(POLL_MS)
   }
   progress?.[Symbol.dispose]()
-  const lines = [...waiting.values()].flat().map((line) => `${sanitizeForTerminal(line)}\n`)
-  const count = lines.length === 1 ? '1 name is' : `${lines.length} names are`
-  const summary = `the files are applied, but ${count} not up after ${timeoutSeconds} s`
-  writeStderr(`${lines.join('')}cairn: ${summary}; for details, run: cairn why NAME\n`)
+  const all = [...waiting.values()]
+  for (const { warnings, unchecked } of all) warn(context, ...warnings, ...unchecked)
+  const names = all.flatMap(({ failingNames }) => failingNames)
+  const instances = all.flatMap(({ failingInstances }) => failingInstances)
+  if (names.length + instances.length === 0) return 0
+  for (const line of [...names, ...instances]) writeStderr(`${sanitizeForTerminal(line)}\n`)
+  const [count, noun] =
+    names.length > 0 ? [names.length, 'name'] : [instances.length, 'new instance']
+  const subject = `${countOf(count, noun)} ${count === 1 ? 'is' : 'are'}`
+  const summary = `the files are applied, but ${subject} not up after ${timeoutSeconds} s`
+  writeStderr(`cairn: ${summary}; for details, run: cairn why NAME\n`)
   return EXIT.FAILED
+}
+
+function listAwaited({ failingNames, failingInstances, unchecked }: Findings): readonly string[] {
+  return [...failingNames, ...failingInstances, ...unchecked]
+}
+
+/** Asks for the instances only if the plan has added some. */
+function fetchService(url: string, plan: ServicePlanJson): Promise<ServiceResponse> {
+  const query = { namespaceId: plan.namespace, serviceName: plan.service }
+  const hasAdded = (plan.addedToTraffic ?? plan.addedAtZeroShare) !== undefined
+  return callRoute(url, 'GET /service', hasAdded ? query : { ...query, limit: '1' })
 }
 
 /**
@@ -82,37 +102,99 @@ export async function waitUntilUp(
  */
 async function omitListedAsUp(
   url: ClientCommandContext['url'],
-  services: readonly AppliedService[],
-): Promise<readonly AppliedService[]> {
-  const unsure = new Set(services)
-  const unchanged = services.filter(({ isChanged }) => !isChanged)
-  for (const [namespaceId, members] of Map.groupBy(unchanged, ({ ref }) => ref.namespace)) {
+  plans: readonly ServicePlanJson[],
+): Promise<readonly ServicePlanJson[]> {
+  const unsure = new Set(plans)
+  const unchanged = plans.filter(({ changed }) => !changed)
+  for (const [namespaceId, members] of Map.groupBy(unchanged, ({ namespace }) => namespace)) {
     if (members.length < LISTED_MIN) continue
     const list = await callRoute(url, 'GET /services', { namespaceId })
     const plain = list.services.filter(({ status, statuses }) => isUp(status) && !statuses)
     const upNames = new Set(plain.map(groupedName))
-    for (const member of members) if (upNames.has(groupedName(member.ref))) unsure.delete(member)
+    for (const member of members) if (upNames.has(member.service)) unsure.delete(member)
   }
   return [...unsure]
+}
+
+function examine(plan: ServicePlanJson, service: ServiceResponse): Findings {
+  const problems = (service.statuses ?? [service.status]).flatMap((name) => {
+    const line = describeProblem(service, name)
+    return line === undefined ? [] : { line, verdict: judgeName(plan, name) }
+  })
+  const linesOf = (wanted: Verdict): readonly string[] =>
+    problems.flatMap(({ line, verdict }) => (verdict === wanted ? line : []))
+  const describe = (instance: InstanceJson): string => describeInstance(instance, service)
+  const onTrial = listUnhealthy(service, plan.addedAtZeroShare)
+  return {
+    failingNames: linesOf('wait'),
+    failingInstances: listUnhealthy(service, plan.addedToTraffic).map(describe),
+    unchecked: onTrial.filter((instance) => !hasResult(instance)).map(describe),
+    warnings: [
+      ...linesOf('warn').map((line) => `${line}; this command has not changed it`),
+      ...onTrial.filter(hasResult).map((instance) => `${describe(instance)}; its share is 0%`),
+    ],
+  }
+}
+
+function hasResult({ failure }: InstanceJson): boolean {
+  return failure?.error !== undefined
+}
+
+type Verdict = 'wait' | 'warn' | 'ignore'
+
+/**
+ * Decides what to do about a name that is not up. The cases are, in this order:
+ *
+ * 1. The name is for a version with a share of 0%, which need not run.
+ * 2. It has no instances, as before a first deployment. Only the command that changes it waits, so
+ *    that it does not fail every later run of a pipeline.
+ * 3. The command has changed its service, or its instances have never worked.
+ * 4. It has worked before, so its outage is somebody else's problem.
+ */
+function judgeName(plan: ServicePlanJson, name: NameStatusJson): Verdict {
+  const { extraName, reasons } = name
+  if (isUp(name)) return plan.changed ? 'wait' : 'warn'
+  if (plan.zeroShareNames?.includes(extraName ?? '') === true) return 'ignore'
+  if (reasons.some((reason) => WITHOUT_INSTANCES.has(reason))) {
+    const isChanged = extraName
+      ? plan.changes.some((change) => change.name === `names.${extraName}`)
+      : plan.changed
+    return isChanged ? 'wait' : 'warn'
+  }
+  return plan.changed || reasons.some((reason) => NEVER_WORKED.has(reason)) ? 'wait' : 'warn'
+}
+
+/** Returns undefined if a name returns healthy instances of its service. */
+function describeProblem(service: ServiceResponse, name: NameStatusJson): string | undefined {
+  const label = name.extraName ?? ''
+  const subject = `${label === '' ? '' : `${label} of `}${service.dns}`
+  // An extra name that another service holds does not return this service's instances.
+  const error = service.invalidMetadata?.find(
+    ({ key, isWarning }) => key === NAME_PREFIX + label && isWarning !== true,
+  )
+  if (error !== undefined) return `${subject}: ${error.message}`
+  return isUp(name) ? undefined : `${subject} is ${describeStatus(name)}`
 }
 
 function isUp({ status }: NameStatusJson): boolean {
   return status === 'ok' || status === 'degraded'
 }
 
-function hasWorked({ status, statuses = [status] }: ServiceResponse): boolean {
-  return !statuses.some(({ reasons }) => reasons.some((reason) => NEVER_WORKED.has(reason)))
+function listUnhealthy(
+  { instances }: ServiceResponse,
+  names: readonly string[] = [],
+): readonly InstanceJson[] {
+  const wanted = new Set(names)
+  return instances.filter(
+    (it) => it.state === 'unhealthy' && !it.isEphemeral && wanted.has(nameInPlan(it)),
+  )
 }
 
-/** Returns a line for each name of a service that is not up. */
-function listProblems(service: ServiceResponse): readonly string[] {
-  const invalid = (service.invalidMetadata ?? []).filter(({ isWarning }) => isWarning !== true)
-  return (service.statuses ?? [service.status]).flatMap((name) => {
-    const label = name.extraName ?? ''
-    const subject = `${label === '' ? '' : `${label} of `}${service.dns}`
-    // An extra name that another service holds does not return this service's instances.
-    const error = invalid.find(({ key }) => key === NAME_PREFIX + label)
-    if (error !== undefined) return `${subject}: ${error.message}`
-    return isUp(name) ? [] : `${subject} is ${describeStatus(name)}`
-  })
+function describeInstance(instance: InstanceJson, { dns }: ServiceResponse): string {
+  const error = instance.failure?.error
+  const state =
+    error === undefined
+      ? 'has not been checked yet'
+      : `fails its check: ${describeFailure(error) ?? error}`
+  return `${nameInPlan(instance)} of ${dns} ${state}`
 }

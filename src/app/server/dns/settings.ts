@@ -61,6 +61,7 @@ export function answerPolicy(
     graceMs: dns.graceSeconds * 1_000,
     answers: numberOf(dns.answers),
     locality: dns.localityMode,
+    failOpen: dns.failOpen,
     sites: new Set(dns.localities.map(({ cluster }) => cluster.toLowerCase())),
     namespaces: policies,
   }

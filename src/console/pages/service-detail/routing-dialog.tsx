@@ -9,6 +9,7 @@ import { useMetadataEdit } from './metadata.tsx'
 import { OwnerWarning, policyOwners } from './owners.tsx'
 import { filledPairs, hasDuplicateKeys, PairsEditor } from './pairs-editor.tsx'
 import {
+  MIN_HEALTHY_KEY,
   PRIMARY_ROUTE,
   routingMetadata,
   suggestSelectors,
@@ -44,7 +45,9 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
     return isCanary ? { ...stored, split: [[selectors[0] ?? '', CANARY_PERCENT]] } : stored
   })
   const set = (fields: Partial<RoutingForm>): void => setForm({ ...form, ...fields })
-  const owners = policyOwners(service, (key) => /^(?:route$|split$|fail_open$|names\.)/.test(key))
+  const owners = policyOwners(service, (key) =>
+    /^(?:route$|split$|fail_open$|min_healthy$|names\.)/.test(key),
+  )
   const isEmptyCanary = isCanary && filledPairs(form.split).length === 0
   const split = (
     <fieldset class="field-group">
@@ -87,12 +90,7 @@ export function RoutingDialog({ isCanary, onClose, ...props }: Props) {
               needsValues
             />
           </fieldset>
-          <SelectField
-            label={texts.failOpen}
-            options={texts.failOpenValues}
-            value={form.failOpen}
-            onSelect={(failOpen) => set({ failOpen })}
-          />
+          <HealthFields form={form} onChange={set} />
         </>
       )}
       <Preview {...props} form={form} />
@@ -106,12 +104,37 @@ function withFieldName(error: ApiRequestError): ApiRequestError {
   const message = error.message
     .replace(`${ROUTE_KEY}:`, `${texts.customRoute}:`)
     .replace(`${SPLIT_KEY}:`, `${texts.split}:`)
+    .replace(`${MIN_HEALTHY_KEY}:`, `${texts.minHealthy}:`)
     .replace(NAME_PREFIX, `${texts.names}, `)
   return error.status === 400 ? new ApiRequestError(error.status, message, error) : error
 }
 
 function throwWithFieldName(error: unknown): never {
   throw error instanceof ApiRequestError ? withFieldName(error) : error
+}
+
+function HealthFields(props: {
+  form: RoutingForm
+  onChange: (fields: Partial<RoutingForm>) => void
+}) {
+  const { form, onChange: set } = props
+  const texts = routingTexts()
+  return (
+    <>
+      <SelectField
+        label={texts.failOpen}
+        options={texts.failOpenValues}
+        value={form.failOpen}
+        onSelect={(failOpen) => set({ failOpen })}
+      />
+      <FormField
+        label={texts.minHealthy}
+        value={form.minHealthy}
+        onInput={({ currentTarget }) => set({ minHealthy: currentTarget.value })}
+      />
+      <p class="field-hint">{texts.minHealthyHint}</p>
+    </>
+  )
 }
 
 function RouteFields({ route, onChange }: { route: string; onChange: (route: string) => void }) {

@@ -3,6 +3,7 @@ import { POLICY_KEYS } from '../../../core/registry/policy-keys.ts'
 import { isRoutingKey, NAME_PREFIX, ROUTE_KEY } from '../../../core/registry/routing.ts'
 
 export const PRIMARY_ROUTE = 'role=primary'
+export const MIN_HEALTHY_KEY: string = POLICY_KEYS.min_healthy.key
 /** The maximum number of selectors that the form suggests. */
 const SUGGESTIONS_MAX = 50
 
@@ -17,6 +18,7 @@ export interface RoutingForm {
   /** Labels with their routes. */
   readonly names: readonly Pair[]
   readonly failOpen: string
+  readonly minHealthy: string
 }
 
 /** Returns true if the Nacos clients of a service with this metadata follow its routing. */
@@ -36,6 +38,7 @@ export function toRoutingForm(metadata: Metadata): RoutingForm {
       .filter(([key]) => key.startsWith(NAME_PREFIX))
       .map(([key, route]) => [key.slice(NAME_PREFIX.length), route]),
     failOpen: metadata[POLICY_KEYS.fail_open.key] ?? '',
+    minHealthy: metadata[MIN_HEALTHY_KEY] ?? '',
   }
 }
 
@@ -57,9 +60,13 @@ export function routingMetadata({ route, split, names, failOpen }: RoutingForm):
   ])
 }
 
-/** Replaces the routing keys of a service's metadata, and keeps all other keys. */
+/** Replaces the keys of a service's metadata that the form has, and keeps all other keys. */
 export function withRouting(metadata: Metadata, form: RoutingForm): Metadata {
-  const others = Object.entries(metadata).filter(([key]) => !isRoutingKey(key))
+  const others = Object.entries(metadata).filter(
+    ([key]) => !isRoutingKey(key) && key !== MIN_HEALTHY_KEY,
+  )
+  const minimum = form.minHealthy.trim().replace(/\s*[%％]$/, '%')
+  if (minimum !== '') others.push([MIN_HEALTHY_KEY, minimum])
   return { ...Object.fromEntries(others), ...routingMetadata(form) }
 }
 

@@ -81,7 +81,7 @@ export function RoutingTab(props: ServiceTabProps) {
 
 function Rules({ serviceId, service, refetch }: ServiceTabProps) {
   const texts = routingTexts()
-  const { route, split, names, failOpen } = toRoutingForm(service.metadata)
+  const { route, split, names, failOpen, minHealthy } = toRoutingForm(service.metadata)
   const mark = (name: string) => <OwnerMark owners={policyOwners(service, (key) => key === name)} />
   const { none } = adminTexts()
   return (
@@ -114,6 +114,9 @@ function Rules({ serviceId, service, refetch }: ServiceTabProps) {
           ? texts.failOpenValues.false
           : texts.failOpenValues[failOpen === 'true' || failOpen === 'false' ? failOpen : '']}{' '}
         {mark('fail_open')}
+      </Property>
+      <Property name={texts.minHealthy}>
+        {minHealthy === '' ? none : minHealthy} {mark('min_healthy')}
       </Property>
       {service.superseded.length > 0 && (
         <Property name={texts.superseded}>

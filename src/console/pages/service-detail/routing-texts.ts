@@ -46,6 +46,9 @@ export const routingTexts = defineTexts(
       true: 'Return unhealthy instances',
       false: 'Return nothing',
     },
+    minHealthy: 'Minimum of healthy instances',
+    minHealthyHint:
+      'A number, or a percentage such as 50%. Cairn refuses a change that leaves fewer in traffic.',
     superseded: 'Superseded primaries',
     shares: 'Share of DNS answers',
     preview: 'Resulting shares',
@@ -96,6 +99,9 @@ export const routingTexts = defineTexts(
     },
     failOpen: '没有健康实例时',
     failOpenValues: { '': '使用服务器默认设置', true: '兜底返回不健康实例', false: '不返回实例' },
+    minHealthy: '健康实例下限',
+    minHealthyHint:
+      '填写数量或百分比（如 50%）。若变更后接收流量的健康实例少于此值，Cairn 将拒绝。',
     superseded: '已被取代的主库',
     shares: '解析占比',
     preview: '生效后的占比',

@@ -4,6 +4,7 @@ import { parseRight } from '../../../../src/core/auth/permissions.ts'
 import { PASSED } from '../../../../src/core/health/check.ts'
 import { CHECK_KEY } from '../../../../src/core/registry/clusters.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
+import { ref } from '../../../core/registry/build.ts'
 import { REFUSED } from '../../../sim/prober.ts'
 import { HttpFixture } from '../fixture.ts'
 import { as, securedFixture } from '../secured-fixture.ts'
@@ -110,14 +111,20 @@ async function define(http: HttpFixture, definition: object): Promise<number> {
 }
 
 test.each([
-  [{ split: { 'v=2': 0 } }, 200],
-  [{ split: { 'v=2': 5 } }, 409],
-  [{ route: 'v=1' }, 409],
-])('under %j, the drain that empties an extra name gets status %i', async (policy, status) => {
-  await using http = await startWith({ names: { next: 'v=2' }, ...policy })
-  const drain = 'POST /cairn/v1/instance/drain?serviceName=web&ip=10.0.0.2&port=80'
-  expect(await http.request(drain)).toMatchObject({ status })
-})
+  [{ split: { 'v=2': 0 } }, 'next', 200],
+  [{ split: { 'v=2': 5 } }, 'next', 409],
+  [{ split: { 'v=2': 5 } }, 'web', 200],
+  [{ route: 'v=1' }, 'next', 409],
+  [{ route: 'v=1' }, 'web', 200],
+])(
+  'under %j and lookups of %s, a drain that empties next gets %i',
+  async (policy, name, status) => {
+    await using http = await startWith({ names: { next: 'v=2' }, ...policy })
+    http.callerSource.ask({ ref: ref('web'), label: name === 'web' ? undefined : name }, '10.0.9.9')
+    const drain = 'POST /cairn/v1/instance/drain?serviceName=web&ip=10.0.0.2&port=80'
+    expect(await http.request(drain)).toMatchObject({ status })
+  },
+)
 
 test.each([
   ['redis', 200],

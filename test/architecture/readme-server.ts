@@ -31,7 +31,7 @@ export class ReadmeServer implements AsyncDisposable {
     const data = mkdtempSync(join(tmpdir(), 'cairn-readme-'))
     const flags =
       `--http.port=${ports.http} --grpc.port=${ports.http + 1_000} ` +
-      `--dns.port=${ports.dns} --server.data-dir=${data}`
+      `--dns.port=${ports.dns} --server.data-dir=${data} --dns.grace=0s`
     const glue = /^npm (?:start|run)\b(?!.* -- )/.test(command) ? ' -- ' : ' '
     const child = spawn(`exec ${command}${glue}${flags}`, {
       cwd: root,

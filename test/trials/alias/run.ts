@@ -31,6 +31,7 @@ const FILES = {
     [dns]
     port = 53
     warm_up = "0s"
+    grace = "0s"
     secondaries = ${JSON.stringify(Object.values(SECONDARIES))}
     namespace_networks.prod = ["${INSIDER}/32"]`,
   'services.toml': `[service.shop]

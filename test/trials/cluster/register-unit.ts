@@ -35,6 +35,13 @@ for (const [name, address] of Object.entries(ADDRESSES)) {
   machines.do(name, 'dpkg -i /p.deb; rm /p.deb')
 }
 machines.do('cairn', `echo 'nameserver ${RESOLVER}' >/etc/resolv.conf`)
+// The client keeps no address beyond its TTL, so a grace would only make every stop slower.
+machines.do(
+  'cairn',
+  `mkdir -p /etc/systemd/system/cairn.service.d
+  printf '[Service]\\nEnvironment=CAIRN_DNS_GRACE=0s\\n' >/etc/systemd/system/cairn.service.d/grace.conf
+  systemctl daemon-reload`,
+)
 machines.do('cairn', recipe('serve-network', 'docs/install/packages.md'))
 const [key = ''] = /cairn_\S+/.exec(machines.do('cairn', recipe('account'))) ?? []
 const ENVIRONMENT = `CAIRN_SERVER=http://${ADDRESSES.cairn}:8848 CAIRN_KEY=${key}`
@@ -183,16 +190,16 @@ async function files(): Promise<void> {
   }
   logStep('an invalid, missing or conflicting file fails the unit, and nginx stays in DNS')
 
-  machines.do('a', `printf '[service.slow]\\ninstances = [":80"]\\nttl = "60s"\\n' >>${FILE}`)
+  machines.do('a', `printf '[service.slow]\\ninstances = [":80"]\\nttl = "100s"\\n' >>${FILE}`)
   machines.do('a', `systemctl reload ${UNIT}`)
   await eventually(() => assert.deepEqual(resolve('slow'), [ADDRESSES.a]))
   await addReplacement('slow')
   const seconds = secondsOf('a', 'systemctl stop nginx')
-  await expectLog(/DNS clients may use nginx for \d+ s after it stops/)
+  await expectLog(/callers may use nginx for \d+ s after it stops/)
   machines.do('a', `! systemctl is-failed ${UNIT} && cp /saved ${FILE} && systemctl start nginx`)
   await expectInDns('a', 'b')
   assert.deepEqual(resolve('slow'), [ADDRESSES.b])
-  logStep(`with a TTL of 60 s, stopping took ${seconds} s and logged a warning`)
+  logStep(`with a TTL of 100 s, stopping took ${seconds} s and logged a warning`)
 }
 
 async function names(): Promise<void> {

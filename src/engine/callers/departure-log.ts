@@ -53,6 +53,8 @@ const BATCH_MS = millis(250)
 const SWEEP_MS = millis(10_000)
 /** Beyond this number of departures, the services that lost an address longest ago are dropped. */
 const DEPARTURES_MAX = 100_000
+/** Limits the work for a large service in which one instance changes all the time. */
+const COMPARISONS_PER_BATCH_MAX = 3
 const SETTINGS = ''
 /** The prefix of the keys in the member's local store. */
 const KEY_PREFIX = 'status/departures/'
@@ -74,6 +76,8 @@ interface Change {
   readonly changedAt: number
   /** What these commits have written: instance keys, and `SETTINGS` for the service itself. */
   readonly written: Set<string>
+  /** The number of the service's earlier changes in this batch. */
+  readonly position: number
 }
 
 export interface DepartureLogDeps extends Pick<
@@ -191,8 +195,11 @@ export class DepartureLog implements Disposable {
     const id = serviceId(ref)
     const keys = changes.map(writtenBy)
     let open = this.#open.get(id)
-    if (open !== undefined && keys.some((key) => open?.written.has(key))) {
+    let position = open?.position ?? 0
+    const isRepeated = keys.some((key) => open?.written.has(key))
+    if (open !== undefined && isRepeated && position + 1 < COMPARISONS_PER_BATCH_MAX) {
       this.#closed.push(open)
+      position++
       open = undefined
     }
     const before = open?.before ?? findService(snapshotBefore, ref) ?? emptyService(ref)
@@ -200,7 +207,7 @@ export class DepartureLog implements Disposable {
     const after = findService(registry.snapshot, ref) ?? emptyService(ref)
     const written = open?.written ?? new Set()
     for (const key of keys) written.add(key)
-    this.#open.set(id, { before, after, changedAt: clock.now(), written })
+    this.#open.set(id, { before, after, changedAt: clock.now(), written, position })
     this.#batchTimer ??= clock.after(BATCH_MS, () => void this.settle())
   }
 

@@ -48,6 +48,7 @@ async function stop(
     // Only the first question for free times finds somebody who still has an instance.
     const isRepeated = requests.filter((path) => path === 'free').length > 1
     response.setHeader('connection', 'close')
+    if (found === 'down') response.statusCode = 503
     response.end(
       JSON.stringify({
         replacement,
@@ -94,6 +95,13 @@ test.each([
   // The other host is back after 48 s.
   const replacements = [...Array.from({ length: 12 }, () => 'expected'), 'available']
   expect(await stop(replacements, 'active', freeIn(34_000, holder))).toBe(WAITING + result)
+})
+
+test('a unit that waits for another host outlasts a failure of the server', async () => {
+  const output = await stop(['expected', 'down', 'available'])
+  expect(output).toBe(`${WAITING}web 127.0.0.1:80 is drained\n`)
+  expect(await stop(['expected', 'down'])).toContain('stops without a drain')
+  expect(await stop(['down', 'available'])).toContain('stops without a drain')
 })
 
 test('the wait ends if the other instance does not return', async () => {

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { DnsConnection } from '../../../src/app/cli/service-watch/dns-connection.ts'
+import { Nacos } from '../../../src/client/index.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import {
   eventually,
@@ -70,6 +71,15 @@ test.concurrent('a wait fails if somebody gives the traffic back', async () => {
   await run(server, 'service set web split=v=2:5')
   expect(await closed).toEqual([1, null])
   expect(stderr).toMatch(/traffic has returned to \S*web 10.0.0.2:80/)
+})
+
+test.concurrent('a deletion does not call an instance free that its client holds', async () => {
+  await using server = await startWithCanary('0s')
+  await using client = new Nacos({ servers: [server.url], grpcPort: server.grpc })
+  await client.register('web', { ip: '10.0.0.3', port: 80 })
+  const { code, stderr } = await run(server, 'instance delete web 10.0.0.3:80 --wait')
+  expect(stderr).toContain('10.0.0.3:80 still gets traffic')
+  expect(code).toBe(1)
 })
 
 test.concurrent('an address lookup of cairn service watch counts as that of a proxy', async () => {

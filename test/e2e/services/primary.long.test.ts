@@ -233,6 +233,18 @@ describe.concurrent('with real databases', () => {
     },
   )
 
+  test.skipIf(!HAS_REDIS)('the drain of a primary says how to end its sessions', async () => {
+    await using primary = await Redis.start({ host: '127.0.0.41' })
+    await using replica = await primary.startReplica({ host: '127.0.0.42' })
+    await using site = await Site.start('type = "redis"', [primary, replica])
+    await site.expectState('confirmed', primary)
+    const step = 'end them with CLIENT KILL TYPE normal'
+    expect((await site.run('instance', 'drain', 'db', addressOf(primary))).stderr).toContain(step)
+    expect((await site.run('host', 'drain', primary.host)).stderr).toContain(step)
+    const ofReplica = await site.run('instance', 'drain', 'db', addressOf(replica))
+    expect(ofReplica).toMatchObject({ code: 0, stderr: expect.not.stringContaining('sessions') })
+  })
+
   test.skipIf(!HAS_REDIS)(
     'an empty Redis does not get the name while the primary pauses',
     async () => {

@@ -38,6 +38,8 @@ export interface FreeWait {
   readonly subjects: readonly FreeSubjectJson[]
   /** Also waits for the services that this owner has removed. */
   readonly owner?: string | undefined
+  /** True if the command has asked for the addresses to leave, so that none may be in traffic. */
+  readonly mustLeave?: boolean
   /** A time of `performance.now()`. If the wait would end later, it is given up at once. */
   readonly deadline?: number
   /**
@@ -65,6 +67,11 @@ export async function waitUntilFree(context: Context, wait: FreeWait): Promise<F
   } catch (error) {
     if (wait.clearInMs === undefined) throw error
     return waitForWorstCase(context, error, wait.clearInMs, deadline)
+  }
+  const served = wait.mustLeave === true ? response.instances.filter((one) => one.isServed) : []
+  if (served.length > 0) {
+    const names = listNames(served.map(describeInstance))
+    throw new CairnError('conflict', `${names} still gets traffic; do not stop it`)
   }
   let awaited = response.instances.filter((one) => one.freeInMs + one.offeredBy.length > 0)
   const hasWaited = awaited.length > 0
@@ -99,8 +106,10 @@ export async function waitUntilFree(context: Context, wait: FreeWait): Promise<F
 export async function waitAfterChange(
   context: ClientCommandContext,
   subject: FreeSubjectJson,
+  { mustLeave = false }: Pick<FreeWait, 'mustLeave'> = {},
 ): Promise<boolean> {
-  const outcome = await waitUntilFree(context, { subjects: [subject] }).catch((error: unknown) => {
+  const wait = { subjects: [subject], mustLeave }
+  const outcome = await waitUntilFree(context, wait).catch((error: unknown) => {
     if (!hasCode(error, 'not_found')) throw error
     const advice = 'keep the instances running for their TTL plus 37 s'
     throw new CairnError('conflict', `the server is too old for this --wait; ${advice}`)

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { statSync } from 'node:fs'
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CairnError, errorMessage, type ErrorCode } from '../../../kernel/errors.ts'
+import { CairnError, errorMessage } from '../../../kernel/errors.ts'
 import { asObject } from '../../../kernel/json.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { readServiceFiles, type FileService } from '../apply/read-files.ts'
@@ -20,13 +20,11 @@ import {
   withSavedInstances,
   type UnitInstance,
 } from './instances.ts'
-import { withTimeout } from './timeout.ts'
+import { isTransient, withTimeout } from './timeout.ts'
 import { ENVIRONMENT_FILE, type UnitArgs } from './usage.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 import type { RawCheck } from '../services/check-spec.ts'
 
-/** A proxy in front of a stopped server responds with 502 or 504, which map to `internal`. */
-const TRANSIENT_ERRORS: ReadonlySet<ErrorCode> = new Set(['unavailable', 'overloaded', 'internal'])
 const RETRY_DELAY_MS = { first: 500, max: 5_000 } as const
 /** Longer than the timeout of the first attempt, so that a slow server is eventually reached. */
 const RETRY_TIMEOUT_MS = 60_000
@@ -141,10 +139,6 @@ async function endDrains(
     if (drain === 'undrained') write(`${name} is no longer drained\n`)
     if (drain === 'kept') write(`${name} stays drained, because this unit did not drain it\n`)
   }
-}
-
-function isTransient(error: unknown): boolean {
-  return error instanceof CairnError && TRANSIENT_ERRORS.has(error.code)
 }
 
 function isReadableByOthers(path: string): boolean {

@@ -21,7 +21,7 @@ import {
   withSavedInstances,
   type UnitInstance,
 } from './instances.ts'
-import { withTimeout } from './timeout.ts'
+import { isTransient, withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
 /**
@@ -132,7 +132,12 @@ async function drainWhenReplaced(
       const result = await withTimeout(
         drain(instance, { owner, mayWait }, args, context),
         timeoutMs,
-      )
+      ).catch((error: unknown) => {
+        // A server that has responded before, or has only been paused, will probably be back.
+        const mayReturn = hasCode(error, 'late') || (deadline !== undefined && isTransient(error))
+        if (!mayReturn || !mayWait) throw error
+        return 'replacement_expected' as const
+      })
       if (result === 'replacement_expected') continue
       waiting.delete(instance)
       if (result !== 'no_handover') handovers.push(result)

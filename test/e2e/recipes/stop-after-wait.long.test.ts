@@ -7,6 +7,7 @@ import { Nacos } from '../../../src/client/index.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import {
   eventually,
+  HANG_MS,
   runCairn,
   spawnCairn,
   TestServer,
@@ -75,7 +76,7 @@ test.concurrent('a wait fails if somebody gives the traffic back', async () => {
 
 test.concurrent('a deletion does not call an instance free that its client holds', async () => {
   await using server = await startWithCanary('0s')
-  await using client = new Nacos({ servers: [server.url], grpcPort: server.grpc })
+  await using client = new Nacos(server.url, { timeout: HANG_MS })
   await client.register('web', { ip: '10.0.0.3', port: 80 })
   const { code, stderr } = await run(server, 'instance delete web 10.0.0.3:80 --wait')
   expect(stderr).toContain('10.0.0.3:80 still gets traffic')

@@ -19,13 +19,14 @@ const SUBJECTS_MAX = 1_000
 export function freeTimesEndpoint({ freeTimes, clock }: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'POST /instances/free',
-    parse: ({ params }): FreeTimeQuery => ({
-      subjects: parseSubjects(parseBoundedJson(requiredParam(params, 'services'))),
+    parse: ({ params }) => ({
+      text: requiredParam(params, 'services'),
       owner: optionalOwner(params),
       isForAnyCause: booleanParam(params, 'anyCause', false),
     }),
     access: (): ListNamespaces => ({ action: 'list_namespaces' }),
-    async handle(query, grant) {
+    async handle({ text, ...options }, grant) {
+      const query = { ...options, subjects: parseSubjects(parseBoundedJson(text)) }
       const { addresses, silentMembers } = await freeTimes.list(grant, query)
       const wall = clock.wall()
       return jsonReply({ instances: addresses.map((one) => timeToJson(one, wall)), silentMembers })

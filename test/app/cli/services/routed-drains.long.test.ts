@@ -59,6 +59,7 @@ test.each([INSTANCE_DRAIN, HOST_DRAIN])('%s --wait awaits routed subscribers', a
     http.clock.pass(2_000)
     return traffic
   })
-  expect(await run(line, 'wait')).toContain('has expired')
+  // The drain reaches Cairn's own subscribers, but not the clients of the other registry.
+  await expect(run(line, 'wait')).rejects.toThrow('the registry of the bridge old still offers')
   expect(http.member.subscriptions.listUnconfirmed(ref('web'), IMPORTED.key, 1)).toEqual([])
 })

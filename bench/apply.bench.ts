@@ -1,6 +1,7 @@
 // `apply.bench.ts COMMAND...` compares builds of `cairn`, such as dist/cairn and that of a release.
 // It measures the CPU time of command and server for applies that move no traffic, and the longest
-// delay of a heartbeat meanwhile, and during a release of 2,000 services.
+// delay of a heartbeat meanwhile, and during a release of 2,000 services. It also times the drain of
+// a host with 100 services.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -73,8 +74,35 @@ async function measure(command: string, services: number): Promise<Record<string
   return { first, unchanged, 'new TTL': await apply(command, server, formatFile(services, 1, 6)) }
 }
 
+/** Returns the median time of a drain. The other instance of each service is on one other host. */
+async function timeHostDrain(command: string): Promise<number> {
+  await using server = await start(command)
+  const run = (...words: string[]) =>
+    promisify(execFile)(command, [...words, `--server=${server.url}`])
+  const instances = `instances = ["127.3.0.1:${port}", "127.3.0.2:${port}"]\n`
+  const file = join(server.folder, 'services.toml')
+  writeFileSync(
+    file,
+    Array.from({ length: 100 }, (_, i) => `[service.s${i}]\n${instances}`).join(''),
+  )
+  await run('apply', file, '--wait')
+  const times: number[] = []
+  for (let round = 0; round < ROUNDS; round++) {
+    await sleep(3_000)
+    const started = performance.now()
+    await run('host', 'drain', '127.3.0.1')
+    times.push(performance.now() - started)
+    await run('host', 'undrain', '127.3.0.1')
+  }
+  return times.toSorted((a, b) => a - b)[ROUNDS >> 1] ?? Number.NaN
+}
+
 const commands = process.argv.slice(2).map((command) => resolve(command))
 assert.ok(commands.length > 0, 'usage: apply.bench.ts COMMAND...')
+for (const command of commands) {
+  const ms = await timeHostDrain(command)
+  console.log(`drain of a host with 100 services, ${command}: ${ms.toFixed(0)} ms`)
+}
 for (const services of [200, 2_000]) {
   const results = new Map<string, Cost[]>()
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,7 +1,7 @@
 // `apply.bench.ts COMMAND...` compares builds of `cairn`, such as dist/cairn and that of a release.
 // It measures the CPU time of command and server for applies that move no traffic, and the longest
-// delay of a heartbeat meanwhile, and during a release of 2,000 services. It also times the drain of
-// a host with 100 services.
+// delay of a heartbeat meanwhile, and during a release of 2,000 services. It also times the drain
+// of a host with 100 services.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

@@ -73,7 +73,7 @@ test('only a bridge gets the verdicts of DNS', async () => {
 })
 
 test.each(['v1/ns', 'v2/ns', 'v3/admin/ns'])(
-  'an update through %s keeps the DNS keys that have an owner or route by role',
+  'an update through %s keeps the DNS keys that it omits',
   async (api) => {
     await using fixture = new HttpFixture()
     const define = (query: string, definition: object): Promise<string> =>
@@ -87,7 +87,11 @@ test.each(['v1/ns', 'v2/ns', 'v3/admin/ns'])(
     await define('', { route: 'role=primary', names })
     const update = `PUT /nacos/${api}/service?serviceName=db&protectThreshold=0.5`
     await fixture.text(update)
-    const kept = { 'dns.route': 'role=primary', 'dns.name.read': 'role=replica' }
+    const kept = {
+      'dns.route': 'role=primary',
+      'dns.name.read': 'role=replica',
+      'dns.name.canary': 'version=v2',
+    }
     expect(stored()).toEqual({ ...kept, 'dns.ttl': expect.stringMatching(/^5/) })
     await fixture.text(`${update}&metadata=${json({ 'dns.route': '*', 'dns.ttl': '9' })}`)
     expect(stored()).toEqual({ ...kept, 'dns.route': '*', 'dns.ttl': '9' })

@@ -67,7 +67,8 @@ test('an instance without heartbeats shows its last heartbeat and removal times'
 test('a drain from DNS shows both deadlines, then becomes safe to stop', async () => {
   await using fixture = new HttpFixture()
   await register(fixture, 'ip=10.0.0.7&ephemeral=false')
-  await register(fixture, 'ip=10.0.0.8&ephemeral=false')
+  // No check runs on this one, so no time passes before the drain.
+  await register(fixture, 'ip=10.0.0.8&ephemeral=true')
   await fixture.text(
     'POST /cairn/v1/instance/drain?serviceName=orders&ip=10.0.0.7&port=80&nacos=false',
   )

@@ -60,8 +60,8 @@ test('instance delete warns that a connected client holds the instance, and succ
       'To take it out of traffic: cairn instance drain orders 10.0.0.7:80\n',
   )
   fixture.member.connections.close(connection)
-  expect(await deregister('10.0.0.7:80')).toBe(
-    'deregistered orders 10.0.0.7:80 (ephemeral, cluster DEFAULT)\n',
+  expect(await deregister('10.0.0.7:80')).toMatch(
+    /would have no address.*\nderegistered orders 10.0.0.7:80 \(ephemeral, cluster DEFAULT\)\n$/,
   )
 })
 

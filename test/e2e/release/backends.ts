@@ -22,8 +22,16 @@ export class Backends implements Disposable {
       const status = url === '/' ? 200 : this.#check(host, paths.includes(url))
       if (status !== undefined) response.writeHead(status).end()
     })
-    this.#servers.set(host, server)
-    await once(server.listen(this.port, host), 'listening')
+    await this.#listen(host, server)
+  }
+
+  /** Starts a server that answers as the Patroni of a database with this role does. */
+  async startPatroni(host: string, role: 'primary' | 'replica'): Promise<void> {
+    const node = { state: 'running', role, timeline: 1, patroni: { version: '4.0.0' } }
+    const server = createServer((_, response) => {
+      response.writeHead(role === 'primary' ? 200 : 503).end(JSON.stringify(node))
+    })
+    await this.#listen(host, server)
   }
 
   /** Changes how a server treats the checks of its paths from now on. */
@@ -42,6 +50,11 @@ export class Backends implements Disposable {
 
   [Symbol.dispose](): void {
     for (const host of this.#servers.keys()) this.stop(host)
+  }
+
+  async #listen(host: string, server: Server): Promise<void> {
+    this.#servers.set(host, server)
+    await once(server.listen(this.port, host), 'listening')
   }
 
   /** Returns the status with which a server responds to a check, or undefined if it hangs. */

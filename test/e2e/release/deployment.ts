@@ -6,7 +6,7 @@ import { sendRequest } from '../../support/send-request.ts'
 import { eventually } from '../../support/server.ts'
 import type { Site } from '../risks/site.ts'
 import type { Backends, Behaviour } from './backends.ts'
-import type { Backend, Release, Version } from './draw-release.ts'
+import { hostsOf, type Backend, type Release, type Version } from './draw-release.ts'
 import { formatFile, listCompanions, metadataOf, serviceOf } from './service-file.ts'
 
 const HISTORY_TIMEOUT_SECONDS = 60
@@ -47,16 +47,38 @@ export class Deployment {
 
   /** Deploys the earlier versions, and waits until Cairn knows that their servers work. */
   async deployHistory(): Promise<void> {
-    const { history, before } = this.#release
+    const { history, before, change } = this.#release
+    const dead = before.backends.filter(({ kind }) => kind === 'dead')
+    // An instance that has never passed its check counts as new, and would hold up a release.
+    const dying = change === 'replace a dead one' ? [] : dead
     await this.start(before.backends)
+    for (const { host, paths } of dying) await this.#backends.start(host, paths)
     for (const version of history) {
       const argv = this.toCommand(version, HISTORY_TIMEOUT_SECONDS)
       const { code, stderr } = await this.#site.run(argv, this.#url)
       if (code !== 0) throw new Error(`a deployment exited with ${code}. ${stderr}`)
-      await this.#waitUntilHealthy(version)
+      await this.#waitForHealth(version, 'healthy')
     }
     await this.#registerAll(before.backends)
-    await this.#waitUntilHealthy(before)
+    await this.#waitForHealth(before, 'healthy')
+    for (const backend of dying) await this.#killNoticeably(backend)
+  }
+
+  /** Lets every server fail its check, and waits until the names fail open. */
+  async breakChecks(): Promise<void> {
+    const { before } = this.#release
+    for (const { host } of before.backends) this.#backends.behave(host, () => 'fail')
+    await this.#waitForHealth(before, 'unhealthy')
+  }
+
+  /** Returns two commands of the same owner that want nothing of the released service. */
+  listBystanders(): readonly (readonly string[])[] {
+    const path = join(this.#site.folder, `bystander${this.#release.seed}.toml`)
+    writeFileSync(path, `[service.bystander${this.#release.seed}]\nttl = "1s"\n`)
+    return [
+      [...this.toCommand(this.#release.before, 0), '--dry-run'],
+      ['apply', path, `--owner=${this.#owner}`],
+    ]
   }
 
   /** Puts the incoming instances into the state in which the command finds them. */
@@ -112,6 +134,8 @@ export class Deployment {
         return (check) => (check % 2 === 0 ? 'pass' : 'fail')
       case 'pass once':
         return (check) => (check === 0 ? 'pass' : 'fail')
+      case 'fail like the old ones':
+        return () => 'fail'
       case 'hang':
         return () => 'hang'
       default:
@@ -119,9 +143,21 @@ export class Deployment {
     }
   }
 
-  async #waitUntilHealthy({ backends }: Version): Promise<void> {
+  /** An undrain checks its instance at once, however long the check's interval is. */
+  async #killNoticeably({ host }: Backend): Promise<void> {
+    this.#backends.stop(host)
+    const subject = [serviceOf(this.#release), `${host}:${this.#backends.port}`]
+    for (const verb of ['drain', 'undrain']) {
+      const argv = ['instance', verb, ...subject, '--accept-all']
+      const { code, stderr } = await this.#site.run(argv, this.#url)
+      if (code !== 0) throw new Error(`the ${verb} exited with ${code}. ${stderr}`)
+    }
+  }
+
+  /** Waits until Cairn reports this health for each server of a version that is running. */
+  async #waitForHealth({ backends }: Version, health: 'healthy' | 'unhealthy'): Promise<void> {
     const serviceName = serviceOf(this.#release)
-    const dead = new Set(backends.filter(({ kind }) => kind === 'dead').map(({ host }) => host))
+    const running = new Set(hostsOf(backends).filter((host) => this.#backends.isRunning(host)))
     await eventually(async () => {
       const text = await this.#send('GET', '/nacos/v1/ns/catalog/instances', {
         serviceName,
@@ -130,8 +166,8 @@ export class Deployment {
         pageSize: '500',
       })
       const { list } = JSON.parse(text) as { list: { ip: string; healthy: boolean }[] }
-      const pending = list.find(({ ip, healthy }) => !healthy && !dead.has(ip))
-      if (pending !== undefined) throw new Error(`${pending.ip} has not become healthy`)
+      const late = list.find((it) => it.healthy !== (health === 'healthy') && running.has(it.ip))
+      if (late !== undefined) throw new Error(`${late.ip} has not become ${health}`)
     }, HISTORY_TIMEOUT_SECONDS * 1_000)
   }
 

@@ -17,6 +17,7 @@ export const CHANGES = [
   'mistype the check',
   'scale out',
   'replace a dead one',
+  'replace all while failing open',
 ] as const
 
 type Change = (typeof CHANGES)[number]
@@ -29,6 +30,7 @@ type Change = (typeof CHANGES)[number]
  * - `slip now and then`: they fail a check now and then, but never two in a row.
  * - `pass now and then`: they pass a check now and then, but never two in a row.
  * - `pass once`: they fail every check after their first.
+ * - `fail like the old ones`: they serve their clients, but the check is wrong for them too.
  * - `hang`: they never respond to a check. The file then has many services that all get them.
  */
 type Fate =
@@ -40,6 +42,7 @@ type Fate =
   | 'lose one'
   | 'pass now and then'
   | 'pass once'
+  | 'fail like the old ones'
   | 'hang'
 
 const ANY_FATES = ['run', 'start slowly', 'slip now and then', 'are all dead', 'lose one'] as const
@@ -58,13 +61,36 @@ const FATES: Readonly<Record<Change, readonly Fate[]>> = {
   'mistype the check': ['run'],
   'scale out': ['run', 'are all dead'],
   'replace a dead one': ['run', 'are all dead'],
+  'replace all while failing open': ['run', 'fail like the old ones', 'fail like the old ones'],
 }
+
+/** These changes take no traffic from an instance that passes its check. */
+const CHANGES_WITHOUT_WAIT: ReadonlySet<Change> = new Set([
+  'scale out',
+  'replace a dead one',
+  'replace all while failing open',
+])
 
 /**
  * - `repeated at once`: two pipelines apply the same file at the same time.
  * - `overtaken`: while the release waits, a newer one replaces the same instances with others.
+ * - `reverted`: while the release waits, the earlier file is applied again, which writes nothing.
+ * - `bystanders`: while the release waits, its owner checks the earlier file with `--dry-run`, and
+ *   applies another service. Neither may end the release.
+ * - `two commits`: one command adds the new instances, and a second one removes the old ones.
  */
-type Disturbance = 'none' | 'command killed' | 'server killed' | 'repeated at once' | 'overtaken'
+type Disturbance =
+  | 'none'
+  | 'command killed'
+  | 'server killed'
+  | 'repeated at once'
+  | 'overtaken'
+  | 'reverted'
+  | 'bystanders'
+  | 'two commits'
+
+/** The disturbances that happen while the release waits for its instances. */
+export const MEANWHILE: readonly Disturbance[] = ['overtaken', 'reverted', 'bystanders']
 
 /** Each feature with its probability. */
 const FEATURES = {
@@ -78,21 +104,31 @@ const FEATURES = {
   'long interval': 0.4,
   /** A switch has more instances than one write of the store holds. */
   large: 0.2,
-  /** One blue instance has never worked. */
+  /** One blue instance is dead. It has worked, unless the change is to replace it. */
   'dead neighbour': 0.3,
   /** Nacos clients get all instances, whatever the route selects. */
   'no Nacos routing': 0.3,
+  /** The first of two commits is applied with `--wait`. */
+  'awaited commit': 0.5,
 } as const
 
 type Feature = keyof typeof FEATURES
 type Colour = 'blue' | 'green'
+
+const NOT_WHILE_FAILING_OPEN: readonly Feature[] = [
+  'large',
+  'long interval',
+  'self-registered',
+  'dead neighbour',
+  'no Nacos routing',
+]
 
 export interface Backend {
   readonly host: string
   readonly colour: Colour | 'none'
   /**
    * A `spare` is the fallback of the route. A `self-registered` instance is in no file. A `dead`
-   * one is never started.
+   * one is down before the release begins.
    */
   readonly kind: 'regular' | 'self-registered' | 'standby' | 'spare' | 'dead'
   /** The paths on which the server passes a check. */
@@ -116,8 +152,10 @@ export interface Release {
   readonly history: readonly Version[]
   readonly before: Version
   readonly after: Version
-  /** The version of the release that overtakes this one. */
-  readonly newer: Version
+  /** The version that has both the old and the new instances, as the first of two commits does. */
+  readonly halfway: Version
+  /** The version of the release that overtakes or reverts this one, if one does. */
+  readonly newer: Version | undefined
   readonly incoming: readonly Backend[]
   /** The servers that are down when the command begins. */
   readonly stopped: readonly Backend[]
@@ -173,7 +211,8 @@ export function drawRelease(seed: number): Release {
   const added = after.backends.filter((backend) => !backends.includes(backend))
   const incoming = added.length > 0 ? added : listServing(after)
   const stopped = listStopped(fate, incoming)
-  const mayWait = change !== 'scale out' && change !== 'replace a dead one'
+  const mayWait = !CHANGES_WITHOUT_WAIT.has(change)
+  const overtaking = replace(before, listBlue(before), createNew(2, PATHS))
   const broken = listBroken(fate, incoming)
   // One dead instance must not block the way back to a colour, but a new one has to work.
   const hasEnough = added.length > 0 ? broken.length === 0 : broken.length < incoming.length
@@ -186,7 +225,9 @@ export function drawRelease(seed: number): Release {
     history: before === first ? [first] : [first, before],
     before,
     after,
-    newer: replace(before, listBlue(before), createNew(2, PATHS)),
+    halfway: replace(before, [], added),
+    newer:
+      disturbance === 'reverted' ? before : disturbance === 'overtaken' ? overtaking : undefined,
     incoming,
     stopped,
     areLongStopped: added.length === 0 && stopped.length > 0 && rng.f64() < 0.4,
@@ -199,12 +240,20 @@ export function drawRelease(seed: number): Release {
 
 function listDisturbances(change: Change, fate: Fate): readonly Disturbance[] {
   if (fate === 'hang') return ['none']
+  if (change === 'replace all while failing open') return ['none', 'none', 'repeated at once']
   const usual = ['none', 'none', 'none', 'command killed', 'server killed'] as const
   // Two commands would each see only some of an instance's checks, and so no pattern in them.
   if (/now and then|once/.test(fate)) return usual
-  const mayBeOvertaken = fate === 'start slowly' && change !== 'revert'
-  const overtaken = Array.from({ length: mayBeOvertaken ? 4 : 0 }, () => 'overtaken' as const)
-  return [...usual, 'repeated at once', ...overtaken]
+  const waits = fate === 'start slowly' && change !== 'revert'
+  // The first commit keeps the check and the route, so only these changes give traffic to the
+  // instances that it adds.
+  const isSplittable = change === 'replace all' || change === 'replace one'
+  return [
+    ...usual,
+    'repeated at once',
+    ...(waits ? [...MEANWHILE, ...MEANWHILE, 'reverted' as const] : []),
+    ...Array.from({ length: isSplittable ? 6 : 0 }, () => 'two commits' as const),
+  ]
 }
 
 function drawFeatures(
@@ -215,6 +264,10 @@ function drawFeatures(
   const features = new Set(drawn.map(([feature]) => feature as Feature))
   if (change === 'replace a dead one') features.add('dead neighbour')
   if (fate === 'hang') features.delete('large')
+  if (disturbance !== 'two commits') features.delete('awaited commit')
+  // The checks must notice the failures soon, and the release must replace all that clients get.
+  if (change === 'replace all while failing open')
+    for (const other of NOT_WHILE_FAILING_OPEN) features.delete(other)
   // A file has no say in the weight of an instance that registers itself.
   if (fate === 'register late') features.delete('weights')
   if (features.has('weights'))
@@ -224,7 +277,7 @@ function drawFeatures(
   // Checks of so many instances in every second would take most of the judge's CPU time.
   if (features.has('large') || fate === 'hang') features.add('long interval')
   // Only without scheduled checks does the judge see from the checks that a release is waiting.
-  if (disturbance === 'overtaken') features.add('long interval')
+  if (MEANWHILE.includes(disturbance)) features.add('long interval')
   return features
 }
 
@@ -245,6 +298,7 @@ function applyChange(change: Change, before: Version, createNew: CreateNew): Ver
   const blue = listBlue(before)
   switch (change) {
     case 'replace all':
+    case 'replace all while failing open':
       return replace(before, blue, createNew(blue.length, PATHS))
     case 'replace one':
       return replace(before, blue.slice(-1), createNew(1, PATHS))

@@ -7,7 +7,9 @@
  *   then as they were before. The same goes for a release that is killed before its switch.
  * - A good release succeeds without a needless wait, and sends no request to a dead server, a
  *   standby or a fallback. If it is killed, a repeat completes it.
- * - A release that has waited does not undo a newer one.
+ * - A release that has waited does not undo a newer one, even if that one has written nothing.
+ * - A release in two commits has the same verdict as in one.
+ * - A name that fails open has an address at every moment of its release.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -25,6 +27,7 @@ import {
   describeRelease,
   hostsOf,
   listServing,
+  MEANWHILE,
   type Backend,
   type Release,
   type Version,
@@ -131,6 +134,7 @@ class ReleaseRun implements AsyncDisposable {
       await this.#deployment.deployHistory()
       await this.#waitForAnswers(this.#release.before)
       await this.#waitForUnroutedList()
+      if (this.#release.change === 'replace all while failing open') await this.#failOpen()
       await this.#runRelease(await this.#takeSnapshot())
       await sleep(AFTERMATH_MS)
     } catch (error) {
@@ -149,6 +153,11 @@ class ReleaseRun implements AsyncDisposable {
     this.#backends[Symbol.dispose]()
   }
 
+  async #failOpen(): Promise<void> {
+    await this.#deployment.breakChecks()
+    await this.#waitForAnswers(this.#release.before)
+  }
+
   async #runRelease(snapshot: Snapshot): Promise<void> {
     const { before, disturbance, areLongStopped } = this.#release
     await this.#deployment.prepareIncoming()
@@ -157,7 +166,8 @@ class ReleaseRun implements AsyncDisposable {
     await this.#clients.start(({ client, host = '' }) => {
       if (client === 'DNS' && !served.includes(host)) this.#switched.resolve()
     })
-    if (disturbance === 'overtaken') return await this.#runOvertaken()
+    if (MEANWHILE.includes(disturbance)) return await this.#runBesideOthers()
+    if (disturbance === 'two commits') return await this.#runInTwoCommits()
     if (disturbance === 'command killed' || disturbance === 'server killed')
       return await this.#runKilled(snapshot)
     return await this.#runToEnd(snapshot, disturbance === 'repeated at once')
@@ -187,6 +197,21 @@ class ReleaseRun implements AsyncDisposable {
       if (!mayLose || result.code !== EXIT.RISK) expectCode('the good release', result, 0)
     this.#expectFewChecks(urls.length)
     await this.#waitForAnswers(after)
+  }
+
+  /** The first commit moves no traffic, so it fails only with `--wait`, for a dead instance. */
+  async #runInTwoCommits(): Promise<void> {
+    const { halfway, stopped, features } = this.#release
+    const isAwaited = features.has('awaited commit')
+    const mustFail = isAwaited && stopped.length > 0
+    const timeout = !isAwaited ? 0 : mustFail ? BAD_TIMEOUT_SECONDS : GOOD_TIMEOUT_SECONDS
+    const argv = [...this.#deployment.toCommand(halfway, timeout), ...(isAwaited ? ['--wait'] : [])]
+    const result = await this.#site.run(argv, this.#urlOf(this.#release.members[1]))
+    expectCode('the first commit', result, mustFail ? EXIT.FAILED : 0)
+    if (mustFail && !stopped.some(({ host }) => result.stderr.includes(`${host}:`)))
+      throw new Error(`the first commit names no dead instance. ${result.stderr}`)
+    await this.#waitForAnswers(halfway)
+    await this.#runToEnd(await this.#takeSnapshot(), false)
   }
 
   async #runKilled(snapshot: Snapshot): Promise<void> {
@@ -224,27 +249,38 @@ class ReleaseRun implements AsyncDisposable {
     return await this.#crash.join(this.#release, moment, () => this.#site.runOnce(argv, relay.url))
   }
 
-  async #runOvertaken(): Promise<void> {
-    const { newer, incoming, members } = this.#release
+  /** Runs other commands while the release waits, and then lets its instances pass. */
+  async #runBesideOthers(): Promise<void> {
+    const { after, newer, incoming, disturbance } = this.#release
     // The instances fail instead of being down, so that their checks show the release waiting.
     for (const { host } of incoming) this.#backends.behave(host, () => 'fail')
     await this.#deployment.startLateInstances()
     this.#backends.checkCounts.clear()
-    const older = this.#applyInTime(this.#urlOf(this.#member))
+    const waiting = this.#applyInTime(this.#urlOf(this.#member))
     await eventually(() => {
       if (Math.max(...this.#countChecks(incoming)) <= SCHEDULED_CHECKS)
         throw new Error('the release does not try its instances')
     }, SETTLE_MS)
-    await this.#deployment.start(newer.backends)
-    const argv = this.#deployment.toCommand(newer, GOOD_TIMEOUT_SECONDS)
-    const result = await this.#site.run(argv, this.#urlOf(members[1]))
+    const results = await this.#runOthers()
     const exported = await this.#deployment.export()
     for (const { host } of incoming) this.#backends.behave(host, () => 'pass')
-    expectCode('the overtaken release', await older, EXIT.RISK)
-    expectCode('the newer release', result, 0)
-    await this.#waitForAnswers(newer)
-    if ((await this.#deployment.export()) !== exported)
-      throw new Error('the overtaken release has changed the service')
+    const subject = `the waiting release (${disturbance})`
+    expectCode(subject, await waiting, newer === undefined ? 0 : EXIT.RISK)
+    for (const result of results) expectCode('the newer command', result, 0)
+    await this.#waitForAnswers(newer ?? after)
+    if (newer !== undefined && (await this.#deployment.export()) !== exported)
+      throw new Error(`${subject} has changed the service`)
+  }
+
+  /** Applies the newer version, or runs the bystanders. In a cluster, any member may get them. */
+  async #runOthers(): Promise<readonly CairnRunResult[]> {
+    const { newer, members } = this.#release
+    await this.#deployment.start(newer?.backends ?? [])
+    const commands =
+      newer === undefined
+        ? this.#deployment.listBystanders()
+        : [this.#deployment.toCommand(newer, GOOD_TIMEOUT_SECONDS)]
+    return await Promise.all(commands.map((argv) => this.#site.run(argv, this.#urlOf(members[1]))))
   }
 
   /** A change that waits for nothing must succeed even with no time at all. */
@@ -269,7 +305,9 @@ class ReleaseRun implements AsyncDisposable {
 
   /** Counts checks instead of seconds, because a busy host delays both alike. */
   #expectFewChecks(commands: number): void {
-    const { before, incoming, fate } = this.#release
+    const { before, incoming, fate, disturbance } = this.#release
+    // Between two commits, the scheduled checks run for as long as the judge takes.
+    if (disturbance === 'two commits') return
     const added = incoming.filter((backend) => !before.backends.includes(backend))
     const counts = this.#countChecks(added)
     if (fate === 'run' && counts.some((count) => count > CHECKS_MAX * commands))
@@ -285,16 +323,16 @@ class ReleaseRun implements AsyncDisposable {
   }
 
   #findFault({ client, host, wasRunning }: Choice): string | undefined {
-    const { before, after, newer, isGood, disturbance, features } = this.#release
+    const { before, after, halfway, newer, isGood, disturbance, features } = this.#release
     if (host === undefined) return `the ${client} client got no address`
     const isUnrouted = client === 'Nacos' && features.has('no Nacos routing')
     const isIn = (version: Version): boolean =>
       hostsOf(isUnrouted ? version.backends : listServing(version)).includes(host)
     // A server that died while it had traffic fails requests, whatever the command does.
     if (isIn(before)) return undefined
+    if (disturbance === 'two commits' && isIn(halfway) && wasRunning) return undefined
     if (!isGood) return `the bad release moved the ${client} client to ${host}`
-    if (!isIn(disturbance === 'overtaken' ? newer : after))
-      return `the ${client} client strayed to ${host}`
+    if (!isIn(newer ?? after)) return `the ${client} client strayed to ${host}`
     return wasRunning ? undefined : `the ${client} client went to ${host}, which was down`
   }
 
@@ -324,11 +362,12 @@ class ReleaseRun implements AsyncDisposable {
   async #waitForUnroutedList(): Promise<void> {
     const { before, features } = this.#release
     if (!features.has('no Nacos routing')) return
-    const running = hostsOf(before.backends).filter((host) => this.#backends.isRunning(host))
     await eventually(() => {
-      const healthy = new Set(this.#clients.list.filter((it) => it.healthy).map(({ ip }) => ip))
-      const missing = running.filter((host) => !healthy.has(host))
-      if (missing.length > 0) throw new Error(`the subscriber lacks ${missing.join()}`)
+      const health = new Map(this.#clients.list.map(({ ip, healthy }) => [ip, healthy]))
+      const wrong = hostsOf(before.backends).filter(
+        (host) => health.get(host) !== this.#backends.isRunning(host),
+      )
+      if (wrong.length > 0) throw new Error(`the subscriber is wrong about ${wrong.join()}`)
     }, SETTLE_MS)
   }
 

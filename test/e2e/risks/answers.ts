@@ -10,6 +10,8 @@ const PUBLIC_ADDRESS = '192.0.2.1'
 const NXDOMAIN = 3
 /** A canary with 10% wins this many lookups in a row by chance once in a billion times. */
 const CANARY_LOOKUPS = 9
+/** The clusters that can have a healthy instance. */
+const CLUSTERS = ['east', 'west', 'default']
 
 /** The source address of each kind of client. Only `inside` and `west` are in the view. */
 export const CLIENTS = {
@@ -47,6 +49,8 @@ export interface Observed extends ClientAnswer {
   readonly emptyShares: ReadonlyMap<string, number>
   /** All addresses of a service's name. */
   readonly addresses: readonly string[]
+  /** The clusters for which a service's name has an instance with the prefix `_c-CLUSTER.`. */
+  readonly servedClusters: readonly string[]
 }
 
 export interface Upstream extends Disposable {
@@ -146,7 +150,27 @@ export async function observe(
   const target = own?.type === 'CNAME' ? own.data.toLowerCase() : answer.chain[0]
   // An alias leads to its target's ordinary name, where a split picks a random version.
   const ownAddresses = answer.chain.length === 0 ? addresses : []
-  return { ...answer, others, target, emptyShares, addresses: ownAddresses }
+  const servedClusters = ownAddresses.length > 0 ? await listServedClusters(dns, name) : []
+  return { ...answer, others, target, emptyShares, addresses: ownAddresses, servedClusters }
+}
+
+async function listServedClusters(dns: DnsClient, name: string): Promise<readonly string[]> {
+  const asking = CLUSTERS.map(async (cluster) => {
+    const { answers = [] } = await dns.query(`_c-${cluster}.${name}`, 'SRV', undefined, 4_096)
+    return answers.length > 0 ? [cluster] : []
+  })
+  return (await Promise.all(asking)).flat()
+}
+
+/** Returns the names of the clusters that have lost their answer, while the whole name has one. */
+export function listUnservedParts(
+  name: string,
+  before: Observed,
+  after: Observed,
+): readonly string[] {
+  if (after.state !== 'ok') return []
+  const lost = before.servedClusters.filter((it) => !after.servedClusters.includes(it))
+  return lost.map((cluster) => `_c-${cluster}.${name}`)
 }
 
 /**

@@ -8,9 +8,9 @@ export type Request = readonly [route: string, form: Form]
 
 /**
  * What the arguments of a change ask for, if the guard makes an exception for that. To maintain an
- * instance is to drain, disable or delete it.
+ * instance is to disable or delete it.
  */
-export type Purpose = 'deletion' | 'maintain instance' | 'maintain host' | 'way out'
+export type Purpose = 'deletion' | 'maintain instance' | 'drain instance' | 'drain host' | 'way out'
 
 export interface Change {
   readonly form: Form
@@ -206,7 +206,7 @@ function onHost(verb: string): (scene: Scene) => Change {
   return ({ pick }) => {
     const ip = pick(HOSTS)
     const preview = ['POST /host/impact', { ip, undrain: verb === 'undrain' }] as const
-    const purpose = verb === 'undrain' ? 'way out' : 'maintain host'
+    const purpose = verb === 'undrain' ? 'way out' : 'drain host'
     return { form: { ip }, purpose, preview, argv: ['host', verb, ip] }
   }
 }
@@ -373,7 +373,11 @@ export const CHANGES: Readonly<Record<string, (scene: Scene) => Change | undefin
     edit: { enabled: false },
     words: ['delete'],
   })),
-  'POST /instance/drain': onInstance(() => ({ edit: { enabled: false }, words: ['drain'] })),
+  'POST /instance/drain': onInstance(() => ({
+    edit: { enabled: false },
+    words: ['drain'],
+    purpose: 'drain instance',
+  })),
   'DELETE /instance/drain': onInstance(() => ({
     edit: { undrain: true },
     words: ['undrain'],

@@ -1,12 +1,19 @@
 import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runCount } from '../../support/long.ts'
 import { SEED } from '../../support/seed.ts'
-import { startUpstream } from './answers.ts'
+import type { TestServer } from '../../support/server.ts'
+import { startUpstream, type Upstream } from './answers.ts'
+import { CHANGES_PER_ROUND, judgeCallers } from './callers/judge.ts'
 import { CHANGES } from './changes.ts'
 import { Judge, startObservingServer } from './judge.ts'
 
-const COUNT = Number(process.env['TESTS_JUDGE_CHANGES'] ?? runCount(240, 40))
+const GIVEN_COUNT = process.env['TESTS_JUDGE_CHANGES']
+/** The number of changes that each of the two judges makes. */
+const COUNT = Number(GIVEN_COUNT ?? runCount(192, 24))
+/** A run of this many changes must have seen all that its judge can draw. */
+const COMPLETE_COUNT = 1_000
+const TIMEOUT_MS = 120_000 + COUNT * 2_000
 /** The `cairn` command of the previous release, to judge it instead of this build. */
 const COMMAND = process.env['TESTS_JUDGE_COMMAND']
 const KINDS = [
@@ -25,6 +32,26 @@ const KINDS = [
   'address_lost',
   'target_hidden',
   'zero_share_lifted',
+  'part_unserved',
+]
+const CALLERS_EVENTS = [
+  'main name: working address',
+  'main name: fail-open address',
+  'main name: stable share',
+  'main name: canary share',
+  'extra name: working address',
+  'extra name: fail-open address',
+  'subscriber: working address',
+  'dead receiver',
+  'harmless death',
+  'named deletion',
+  'only instance',
+  'switchover',
+  'no share',
+  'drained canary',
+  'unasked name',
+  'cluster or protocol',
+  'way out',
 ]
 const COMMANDS = 'apply record zone namespace service canary instance register host'
   .split(' ')
@@ -45,22 +72,47 @@ test('the judge covers every route that changes names', () => {
   expect(new Set(changing)).toEqual(new Set(Object.keys(CHANGES)))
 })
 
-test(
+let upstream: Upstream
+let server: TestServer
+
+beforeAll(async () => {
+  upstream = await startUpstream()
+  server = await startObservingServer(upstream, COMMAND)
+})
+
+afterAll(async () => {
+  await server[Symbol.asyncDispose]()
+  upstream[Symbol.dispose]()
+})
+
+function listMissing(counts: ReadonlyMap<string, number>, keys: readonly string[]): string[] {
+  if (GIVEN_COUNT !== undefined) process.stderr.write(`${JSON.stringify([...counts])}\n`)
+  return COUNT < COMPLETE_COUNT ? [] : keys.filter((key) => !counts.has(key))
+}
+
+// The judge of names keeps the server busy, while the judge of callers mostly waits for checks.
+test.concurrent(
   'exactly the names that get worse are announced, and refuse a change unless it is excused',
-  { timeout: 60_000 + COUNT * 2_000 },
+  { timeout: TIMEOUT_MS },
   async () => {
-    using upstream = await startUpstream()
-    await using server = await startObservingServer(upstream, COMMAND)
     using judge = new Judge(server, SEED, COMMAND)
     await judge.run(COUNT)
-    if (process.env['TESTS_JUDGE_CHANGES'] !== undefined)
-      process.stderr.write(`${JSON.stringify([...judge.counts])}\n`)
+    const keys = [...KINDS, ...Object.keys(CHANGES), ...COMMANDS, 'unasked name', 'excused harm']
+    const missing = listMissing(judge.counts, keys)
     expect(judge.faults).toEqual([])
-    const expected =
-      COUNT < 1_000
-        ? []
-        : [...KINDS, ...Object.keys(CHANGES), ...COMMANDS, 'unasked name', 'excused harm']
-    expect(expected.filter((key) => !judge.counts.has(key))).toEqual([])
+    expect(missing).toEqual([])
     expect(judge.counts.has('refused harm')).toBe(true)
+  },
+)
+
+test.concurrent(
+  'a change is refused exactly if it takes the last address of a caller, and is not excused',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    const seeds = Array.from({ length: Math.ceil(COUNT / CHANGES_PER_ROUND) }, (_, i) => SEED + i)
+    const { faults, counts } = await judgeCallers(server, seeds, COMMAND)
+    const missing = listMissing(counts, CALLERS_EVENTS)
+    expect(faults).toEqual([])
+    expect(missing).toEqual([])
   },
 )

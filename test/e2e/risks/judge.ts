@@ -8,6 +8,7 @@
  *   does not excuse. The refusal must change nothing. The judge then accepts the risks, and so
  *   learns what the change does.
  *
+ * Health never changes here. `callers/judge.ts` judges services whose servers fail and die, and
  * `races.ts` judges commands that run at the same time, or are killed.
  */
 import { createSocket } from 'node:dgram'
@@ -26,6 +27,7 @@ import {
   exists,
   getsOnlyCanary,
   listHarms,
+  listUnservedParts,
   observe,
   transferAddressNames,
   type ClientName,
@@ -50,7 +52,13 @@ const ROUND = 40
 const BUILDERS = ['PUT /definitions', 'POST /records/import', 'PUT /record']
 const ROUTES = [...Object.keys(CHANGES), ...BUILDERS, ...BUILDERS, ...BUILDERS, 'DELETE /record']
 /** The risks that an instance can cause by becoming healthy. */
-const LATER_KINDS = new Set(['address_lost', 'site_unserved', 'empty_share', 'zero_share_lifted'])
+const LATER_KINDS = new Set([
+  'address_lost',
+  'site_unserved',
+  'part_unserved',
+  'empty_share',
+  'zero_share_lifted',
+])
 /** A release first names its risks, and then the instances for which it would wait. */
 const REFUSALS_MAX = 3
 
@@ -89,9 +97,8 @@ export class Judge implements Disposable {
   readonly #pushes = createSocket('udp4').bind(0, '127.0.0.1')
   readonly #asked = new Set<string>()
   readonly #rng: SeededRng
-  readonly #command: string | undefined
 
-  /** With `command`, that build runs the commands, and any mention of a name announces it. */
+  /** With `command`, that build runs the commands. */
   constructor(server: TestServer, seed: number, command?: string) {
     this.#server = server
     this.#operator = new Operator(server, command)
@@ -104,7 +111,6 @@ export class Judge implements Disposable {
       west: from(west),
     }
     this.#rng = new SeededRng(seed)
-    this.#command = command
   }
 
   /** Makes `count` changes that the server accepts. Each round has new names. */
@@ -159,7 +165,7 @@ export class Judge implements Disposable {
   async #judgeChange(attempt: Attempt, before: Site): Promise<{ after: Site; isMade: boolean }> {
     const { id, change, isCommand, description } = attempt
     const fail = (problem: string): void => void this.faults.push(`${problem} in ${description}`)
-    const isStrict = this.#command === undefined && this.#pick([true, false, false, false])
+    const isStrict = this.#pick([true, false, false, false])
     const strict = isStrict ? await this.#make(attempt, { isStrict }) : undefined
     const plain = strict?.outcome === 'made' ? strict : await this.#make(attempt, {})
     if (plain.outcome === 'refused') {
@@ -272,12 +278,11 @@ export class Judge implements Disposable {
   }
 
   /** A busy DNS thread records its lookups only at its next tick, or when its queue is full. */
-  async #flushFirstLookups({ services, names }: Site): Promise<void> {
-    const holders = SERVICES.filter((it) => services.get(it)?.metadata['dns.name.extra'])
-    const existing = [...names].filter(([name, it]) => exists(it) && !name.startsWith('sub.'))
+  async #flushFirstLookups(site: Site): Promise<void> {
+    const existing = [...site.names].filter(([name, it]) => exists(it) && !name.startsWith('sub.'))
     const { size } = this.#asked
     for (const [name] of existing)
-      this.#asked.add(plain(name) + (name.startsWith('extra.') ? holders.join() : ''))
+      this.#asked.add(plain(name) + (name.startsWith('extra.') ? findHolders(site) : ''))
     if (this.#asked.size === size) return
     const [name = ''] = existing[0] ?? []
     for (let sent = 0; sent < QUEUE_WORDS / LOOKUP_WORDS; sent += 32)
@@ -333,6 +338,10 @@ export class Judge implements Disposable {
         if (was.state === 'wildcard' && is.state === 'bare') harms.add(`hides_answer ${name}`)
         continue
       }
+      // The guard compares an extra name that moves to another service only as a whole.
+      const hasMoved = name.startsWith('extra.') && findHolders(before) !== findHolders(after)
+      if (!name.includes('-alias') && !hasMoved)
+        for (const part of listUnservedParts(name, was, is)) harms.add(`part_unserved ${part}`)
       for (const kind of listHarms(name, was, is)) {
         const isCovered = name.includes('-alias')
           ? kind !== 'name_in_use'
@@ -350,8 +359,7 @@ export class Judge implements Disposable {
       this.#count(kind)
       const mentions = [name, announced.get(harm) ?? after.names.get(name)?.target ?? name]
       const isShown = mentions.some((it) => plain(said.text).toLowerCase().includes(plain(it)))
-      if (!isShown || (this.#command === undefined && !announced.has(harm)))
-        fail('unannounced', harm)
+      if (!isShown || !announced.has(harm)) fail('unannounced', harm)
     }
     // A file's risks include those that arise once its pending instances pass, which none does
     // here.
@@ -385,6 +393,11 @@ function describeChange(before: Site, after: Site): string | undefined {
 
 function formatStates(states: readonly (Observed | undefined)[]): string {
   return inspect(states, { depth: 4, breakLength: Infinity, compact: true })
+}
+
+/** Returns the services that have the name `extra`, joined by commas. */
+function findHolders({ services }: Site): string {
+  return SERVICES.filter((it) => services.get(it)?.metadata['dns.name.extra']).join()
 }
 
 function hasSubscriber(id: string): boolean {

@@ -72,8 +72,8 @@ export class Operator {
     const flags = [
       ...(isStrict ? ['--safe'] : []),
       ...(accepted === 'all' ? ['--accept-all'] : accepted.map((name) => `--accept=${name}`)),
-      // No instance recovers here. The previous release does not wait, and rejects this flag.
-      ...(argv[0] === 'apply' && command === undefined ? ['--timeout=0'] : []),
+      // No instance recovers here.
+      ...(argv[0] === 'apply' ? ['--timeout=0'] : []),
     ]
     const words = [...argv, ...flags, '--server', url, '-o', 'json']
     const { code, stdout, stderr } = await (command === undefined

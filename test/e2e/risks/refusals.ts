@@ -26,7 +26,10 @@ export function isExcused(
   if (purpose === 'way out') return true
   if (purpose === 'deletion' && (kind === 'name_in_use' || kind === 'has_subscribers')) return true
   if (kind === 'hides_answer') return after.names.get(name)?.state === 'ok'
-  const isMaintenance = purpose === 'maintain instance' || purpose === 'maintain host'
+  if (kind === 'part_unserved') return true
+  const isDrain = purpose === 'drain instance' || purpose === 'drain host'
+  if (isDrain && kind === 'empty_share' && emptiesOnlyCanary(name, before, after)) return true
+  const isMaintenance = isDrain || purpose === 'maintain instance'
   if (isMaintenance && leadsToOnlyInstance(name, purpose, [before, after])) return true
   if (kind === 'no_healthy_instance' && endsCanary(name, before, after)) return true
   return !hasWorked(harm, before.names.get(name))
@@ -38,6 +41,12 @@ function hasWorked({ kind }: Harm, before: Observed | undefined): boolean {
   if (before.state === 'ok' || before.state === 'wildcard') return true
   // A name with only a TXT record serves its clients too. One with only names below it has none.
   return before.state === 'bare' && before.target === undefined && kind !== 'delegation_unresolved'
+}
+
+/** The version `v2` is a canary while it has 10%. With 100%, it is the stable version. */
+function emptiesOnlyCanary(name: string, before: Observation, after: Observation): boolean {
+  const [earlier, later] = [before, after].map(({ names }) => names.get(name)?.emptyShares)
+  return later?.get('v2') === 10 && later.get('v1') === earlier?.get('v1')
 }
 
 /** Returns true if a name leads to an extra name, whose service loses only instances with 0%. */
@@ -76,7 +85,7 @@ function leadsToOnlyInstance(
   )
   return before.services.entries().some(([label, { instances, metadata }]) => {
     const isOnTheWay = labels.has(label) || (labels.has('extra') && 'dns.name.extra' in metadata)
-    const places = instances.map(({ ip, port }) => (purpose === 'maintain host' ? ip : ip + port))
+    const places = instances.map(({ ip, port }) => (purpose === 'drain host' ? ip : ip + port))
     const isLost = !(after.services.get(label)?.instances ?? []).some(isServing)
     return isOnTheWay && new Set(places).size === 1 && isLost
   })

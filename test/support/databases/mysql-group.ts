@@ -12,12 +12,12 @@ import { guideAccount } from './guide-account.ts'
 import { ServerProcess } from './process.ts'
 
 /** Debian has no MySQL, so `.ci/run` installs the conda-forge package mysql-server. */
-const PREFIX =
+export const MYSQL_PREFIX: string =
   process.env['TEST_MYSQL_DIR'] ?? fileURLToPath(new URL('../../../.cache/mysql', import.meta.url))
-const PROGRAM = join(PREFIX, 'bin/mysqld')
+const PROGRAM = join(MYSQL_PREFIX, 'bin/mysqld')
 
 /** Oracle's client, from the package mysql-client. */
-export const MYSQL_CLIENT: string = join(PREFIX, 'bin/mysql')
+export const MYSQL_CLIENT: string = join(MYSQL_PREFIX, 'bin/mysql')
 
 export const HAS_MYSQL: boolean = existsSync(PROGRAM)
 
@@ -46,8 +46,8 @@ export class MysqlGroupNode implements AsyncDisposable {
     this.#groupAddress = `127.0.0.1:${groupPort}`
   }
 
-  static async start(host: string): Promise<MysqlGroupNode> {
-    const node = new MysqlGroupNode(host, await freePort(), await freePort())
+  static async start(host: string, port?: number): Promise<MysqlGroupNode> {
+    const node = new MysqlGroupNode(host, port ?? (await freePort()), await freePort())
     const base = ['--no-defaults', `--datadir=${node.#dir}/data`, `--user=${userInfo().username}`]
     base.push('--innodb-buffer-pool-size=16M', '--innodb-redo-log-capacity=8M', '--tls-version=')
     await promisify(execFile)(PROGRAM, [...base, '--initialize-insecure'])

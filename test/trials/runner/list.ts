@@ -260,6 +260,12 @@ export const TRIALS: readonly Trial[] = [
     needs: ['micromamba'],
     command: ({ old }) => ['callers/upgrade.ts', old.installed],
   },
+  ...['releases', 'connection-age', 'switchover'].map((name): Trial => ({
+    name,
+    isOnHost: true,
+    needs: name === 'switchover' ? ['micromamba'] : [],
+    command: ({ next }) => [`direct/${name}.ts`, `${next.installed}/usr/lib/cairn/cairn`],
+  })),
   ...['upgrade', 'rollback'].map((name): Trial => ({
     name: `rules-${name}`,
     isOnHost: true,

@@ -7,9 +7,9 @@ import { inDns, ms } from './times.ts'
 import { Application, APPLICATION_TIMEOUT_MS, type RegistryEndpoint } from './application.ts'
 import { CACHE, shell } from '../clients/list.ts'
 
-const JARS = `${CACHE}spring-2025.0`
+export const SPRING_JARS: string = `${CACHE}spring-2025.0`
 /** The checksum in the name makes a changed source compile again. */
-const CLASSES = `${JARS}/classes-${crc32(readFileSync(new URL('Shop.java', import.meta.url)))}`
+const CLASSES = `${SPRING_JARS}/classes-${crc32(readFileSync(new URL('Shop.java', import.meta.url)))}`
 const ROLE = 'client@public'
 export const SPRING_CACHE_MS = 2_000
 
@@ -17,8 +17,8 @@ export const SPRING: ApplicationCheck = {
   name: 'Spring Cloud Alibaba 2025.0.0.0 (Spring Boot 3.5.16)',
   prepare: shell(
     `cd ../applications
-    mvn -B -q -f spring.pom.xml dependency:copy-dependencies -DoutputDirectory='${JARS}'
-    javac -parameters -proc:none -d '${CLASSES}' -cp '${JARS}/*' Shop.java`,
+    mvn -B -q -f spring.pom.xml dependency:copy-dependencies -DoutputDirectory='${SPRING_JARS}'
+    javac -parameters -proc:none -d '${CLASSES}' -cp '${SPRING_JARS}/*' Shop.java`,
   ),
   needs: `${CLASSES}/shop`,
   check: trySpring,
@@ -43,7 +43,7 @@ export function buildSpringArguments(
     ...Object.entries(settings).map(([key, value]) => `--${key}=${value}`),
     ...Object.entries(login ?? {}).map(([key, text]) => `--spring.cloud.nacos.${key}=${text}`),
   ]
-  return ['-cp', `${CLASSES}:${JARS}/*`, 'shop.Shop', ...flags]
+  return ['-cp', `${CLASSES}:${SPRING_JARS}/*`, 'shop.Shop', ...flags]
 }
 
 /** Starts a standard Spring application, configured with the registry address and its own. */

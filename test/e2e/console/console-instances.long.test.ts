@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { GrpcClient } from '../../adapters/grpc/client.ts'
 import { register, subscribe } from '../../adapters/grpc/requests.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { DnsClient } from '../../support/dns-client.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
@@ -153,6 +154,33 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
       expect(await page.getByText('Safe to stop').count()).toBe(0)
       await note.getByRole('button', { name: 'Take offline' }).click()
       await page.getByText('Safe to stop. DNS caches expired at').waitFor()
+    })
+  })
+
+  test('a drained instance and its host are safe to stop only after the grace', async () => {
+    const api = new NacosApi(server().url)
+    const setGrace = (grace: string): Promise<string> => {
+      const metadata = encodeURIComponent(JSON.stringify({ 'dns.grace': grace }))
+      return api.call('PUT', `/cairn/v1/service/policy?serviceName=called&metadata=${metadata}`)
+    }
+    for (const name of ['called', 'uncalled'])
+      for (const ip of ['10.0.35.1', '10.0.35.2']) await api.register(name, ip, 80)
+    await setGrace('1h')
+    using dns = new DnsClient(server().dns)
+    await dns.addresses('called.nacos')
+    await api.call('POST', '/cairn/v1/hosts/drain?ip=10.0.35.1')
+    // Nobody has looked up the other service, so it is free as soon as DNS caches have expired.
+    const uncalled = JSON.stringify([{ serviceName: 'uncalled', ip: '10.0.35.1', port: 80 }])
+    await eventually(async () => {
+      const path = `/cairn/v1/instances/free?services=${encodeURIComponent(uncalled)}`
+      expect(await api.call('POST', path)).toContain('"freeInMs":0')
+    })
+    await browser.visit(pageOf('called'), async (page) => {
+      await page.getByText('Callers may keep its address until').waitFor()
+      await page.goto(`${server().url}/#/hosts/10.0.35.1`)
+      await page.getByText('Callers may use them until').waitFor()
+      await setGrace('0s')
+      await page.getByText('All instances are out of traffic.').waitFor()
     })
   })
 

@@ -127,7 +127,7 @@ async function drainWhenReplaced(
   const handovers: Handover[] = []
   let deadline: number | undefined
   for (;;) {
-    const mayWait = performance.now() < (deadline ?? REPLACEMENT_WAIT_MS)
+    const mayWait = performance.now() < (deadline ?? Infinity)
     for (const instance of waiting) {
       const result = await withTimeout(
         drain(instance, { owner, mayWait }, args, context),

@@ -165,7 +165,7 @@ const CALLERS = [
 ] as const
 
 /** Matches read-only routes. */
-const READING = /^GET |\/impact$|\/(?:listener|export|check)$/
+const READING = /^GET |\/impact$|\/(?:listener|export|check|free)$/
 
 async function headersOf(
   fixture: HttpFixture,
@@ -195,6 +195,7 @@ test.each(CALLERS)(
       if (path.endsWith('/records/address')) query.set('address', '10.0.0.7')
       if (path.endsWith('/records/address')) query.set('to', '10.0.0.8')
       if (path.endsWith('/capacity')) query.delete('group')
+      if (path.endsWith('/free')) query.set('services', '[{"serviceName":"orders"}]')
       // Avoid the delay applied to rapid repeated denials.
       fixture.clock.pass(2_000)
       const target = `${method} ${path.replaceAll(':name', 'public')}?${query.toString()}`

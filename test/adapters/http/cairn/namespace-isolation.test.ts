@@ -37,6 +37,18 @@ test('an account sees nothing of namespaces that it may not read', async () => {
   expect([...seen.ops]).toContain('GET /cairn/v1/services')
 })
 
+test("an owner's name reveals no removed service of another namespace", async () => {
+  await using fixture = await withSecrets()
+  const service = `namespaceId=prod&serviceName=gone&owner=git&${as('ops')}`
+  const definition = JSON.stringify({ instances: ['10.9.9.8:80'], check: { type: 'none' } })
+  await fixture.text(`PUT /cairn/v1/service/definition?${service}`, `definition=${definition}`)
+  await fixture.text(`DELETE /cairn/v1/service/definition?${service}`)
+  const ask = (account: string): Promise<string> =>
+    fixture.text(`POST /cairn/v1/instances/free?services=[]&owner=git&${as(account)}`)
+  expect(await ask('ops')).toContain('10.9.9.8')
+  expect(await ask('ann')).toBe('{"instances":[],"silentMembers":[]}')
+})
+
 test('a caller who may not read a service sees whether DNS answers, but no records', async () => {
   await using fixture = await withSecrets()
   const explain = (name: string): Promise<unknown> =>

@@ -72,7 +72,7 @@ const LOCALITY: ValueType<LocalityMode> = {
 }
 
 /** A number of instances, or a percentage of them. */
-export interface Minimum {
+interface Minimum {
   readonly value: number
   readonly isPercentage: boolean
 }

@@ -32,6 +32,7 @@ import { MOVES, openingsOf, type Ports, type Step } from './steps.ts'
 import {
   hasReasonToWait,
   listHarms,
+  mayHarmLater,
   movesTraffic,
   type Change,
   type Harm,
@@ -230,7 +231,7 @@ class Round implements AsyncDisposable {
     const { step, victims } = change
     const harms = listHarms(change)
     const certain = harms.filter(({ isCertain }) => isCertain)
-    const mayWait = hasReasonToWait(change)
+    const mayRefuse = harms.some(isRefusing) || hasReasonToWait(change) || mayHarmLater(change)
     const fail = (problem: string, subjects: readonly Harm[], text = ''): void =>
       this.#fail(
         `${problem} [${subjects.map((it) => describeHarm(it, change)).join('; ')}] ${text}`,
@@ -238,8 +239,7 @@ class Round implements AsyncDisposable {
 
     if (plain.code === 0 && certain.some(isRefusing))
       fail('let through', certain.filter(isRefusing))
-    if (plain.code !== 0 && !harms.some(isRefusing) && !mayWait)
-      fail('refused in vain', harms, plain.stderr)
+    if (plain.code !== 0 && !mayRefuse) fail('refused in vain', harms, plain.stderr)
     if (strict?.code === 0 && certain.length > 0) fail('--safe let through', certain)
     // Other changes have further risks, such as a deleted name, which the judge of names knows.
     const takesOut = step.leaving.length > 0 && !['apply', 'service delete'].includes(step.verb)

@@ -152,6 +152,19 @@ export function hasReasonToWait({ step, before, victims, after }: Change): boole
   return victims.length > 0 || after.conditions.keys().some(isNew)
 }
 
+/**
+ * Returns true if a file lists a new canary that fails, while no stable instance works. The guard
+ * judges a file as if its new instances passed, and the canary would then displace the standby and
+ * get all the traffic. The judge cannot see that harm, because this canary does not pass.
+ */
+export function mayHarmLater({ step, after }: Change): boolean {
+  if (step.verb !== 'apply' || !step.services.includes('web')) return false
+  const instances = [...after.conditions.keys()]
+  const working = after.answers.keys().flatMap((caller) => listWorking(caller, after))
+  const hasNewCanary = instances.some(({ job, hasPassed }) => job === 'canary' && !hasPassed)
+  return hasNewCanary && !working.some(({ job }) => job === 'stable')
+}
+
 /** Returns true if a step takes a working server from some caller. */
 export function movesTraffic({ leaving }: Step, before: Observation): boolean {
   const working = before.answers.keys().flatMap((caller) => listWorking(caller, before))

@@ -165,8 +165,14 @@ export function mayHarmLater({ step, after }: Change): boolean {
   return hasNewCanary && !working.some(({ job }) => job === 'stable')
 }
 
-/** Returns true if a step takes a working server from some caller. */
-export function movesTraffic({ leaving }: Step, before: Observation): boolean {
-  const working = before.answers.keys().flatMap((caller) => listWorking(caller, before))
-  return working.some((it) => leaving.includes(it))
+/**
+ * Returns true if a step takes a working server from some caller. It may remove that server, or add
+ * a regular instance to a name that has fallen back to its standby.
+ */
+export function movesTraffic({ leaving, successor }: Step, before: Observation): boolean {
+  return before.answers.keys().some((caller) => {
+    const gainsInstance = caller.kind === 'main name' && caller.service === successor?.service
+    const isDisplaced = ({ job }: Instance): boolean => gainsInstance && job === 'standby'
+    return listWorking(caller, before).some((it) => leaving.includes(it) || isDisplaced(it))
+  })
 }

@@ -483,7 +483,7 @@ export function createEngine(
       zones: ports.zones,
       releases,
       definitions,
-      waitingApplies: new WaitingApplies(cluster?.queries),
+      waitingApplies: new WaitingApplies({ queries: cluster?.queries, features }),
       hostDrains,
       returnChecks,
       namespaces,

@@ -100,9 +100,20 @@ export class ServedAddresses {
   }
 
   isIn(list: ListName, address: Endpoint): boolean {
-    const compute = (): ReadonlySet<string> =>
-      new Set(listServed(this.#service, list, this.#failOpen).map(endpointId))
-    return this.#served.getOrInsertComputed(list, compute).has(endpointId(address))
+    return this.#addressesOf(list).has(endpointId(address))
+  }
+
+  isInOwnName(address: Endpoint): boolean {
+    return this.isIn(OWN_LIST, address)
+  }
+
+  /**
+   * Returns true if a list is still empty because its last instance is out of service. After a
+   * removal or a new route, the name may go on with a pending instance, or with another service.
+   */
+  isEmptiedByDrain(departure: Departure): boolean {
+    if (!departure.isLast || this.#addressesOf(departure.list).size > 0) return false
+    return this.instancesAt(departure).some(isWithdrawn)
   }
 
   isInDns(address: Endpoint): boolean {
@@ -113,6 +124,12 @@ export class ServedAddresses {
   instancesAt(address: Endpoint): readonly Instance[] {
     this.#byAddress ??= Map.groupBy(this.#service.instances.list, endpointId)
     return this.#byAddress.get(endpointId(address)) ?? []
+  }
+
+  #addressesOf(list: ListName): ReadonlySet<string> {
+    const compute = (): ReadonlySet<string> =>
+      new Set(listServed(this.#service, list, this.#failOpen).map(endpointId))
+    return this.#served.getOrInsertComputed(list, compute)
   }
 }
 

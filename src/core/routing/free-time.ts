@@ -6,9 +6,9 @@
  *
  * 1. **It was the last address of a name that a proxy reads.** HAProxy takes an empty answer for an
  *    error, and keeps its servers for 30 s. The grace follows.
- * 2. **A direct caller got it within the grace, and the list has another address.** A JVM keeps an
- *    address for 30 s, and Spring Cloud keeps a list for 35 s. The grace follows. If the list is
- *    empty, the callers have nowhere to go, and waiting would only lengthen their outage.
+ * 2. **A direct caller got it within the grace.** A JVM keeps an address for 30 s, and Spring Cloud
+ *    keeps a list for 35 s. The grace follows, unless a drain has left the list empty. The callers
+ *    then have nowhere to go until the instance is back, and waiting would lengthen their outage.
  * 3. **A proxy reads the name.** The time in which proxies follow DNS is added.
  * 4. **Nobody else has it.**
  *
@@ -23,13 +23,14 @@ export interface FreeTime {
   readonly waitsFor: 'caches' | 'proxies' | 'callers' | 'last_instance'
 }
 
-export function findFreeTime(departure: Departure, graceMs: number): FreeTime {
+/** `isOutage` is true while a drain of the address keeps the list empty. */
+export function findFreeTime(departure: Departure, graceMs: number, isOutage: boolean): FreeTime {
   const { clearAt, hasProxy, isLast } = departure
   const proxyMs = hasProxy ? PROXY_DELAY_MS : 0
   if (graceMs > proxyMs) {
     const freeAt = clearAt + graceMs
     if (isLast && hasProxy) return { freeAt, waitsFor: 'last_instance' }
-    if (!isLast && hasDirectCaller(departure, graceMs)) return { freeAt, waitsFor: 'callers' }
+    if (!isOutage && hasDirectCaller(departure, graceMs)) return { freeAt, waitsFor: 'callers' }
   }
   return { freeAt: clearAt + proxyMs, waitsFor: hasProxy ? 'proxies' : 'caches' }
 }

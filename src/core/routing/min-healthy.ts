@@ -1,5 +1,6 @@
 /** Compares a service with its `min_healthy`, for the guard and for the status. */
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
+import { parseWeight } from '../registry/ids.ts'
 import type { Instance } from '../registry/instance.ts'
 import { Instances } from '../registry/instances.ts'
 import { POLICY_KEYS, readPolicy } from '../registry/policy-keys.ts'
@@ -8,6 +9,9 @@ import { asWorking, withFinishedDrains } from './impact.ts'
 import { serviceRoutingOf } from './imported-routes.ts'
 import { isInService } from './instance-status.ts'
 import { trafficOf } from './traffic.ts'
+
+/** A weight of 0 takes an instance out as a drain does. */
+const FULL_WEIGHT = parseWeight(1)
 
 export type Place = Pick<Instance, 'ip' | 'port'>
 
@@ -45,13 +49,17 @@ export function countInTraffic(service: RegistryService): number {
 
 /**
  * Counts the instances of which a percentage is taken: those that would be in traffic if all were
- * healthy and none were drained. An idle colour or a standby would otherwise keep a service below
+ * healthy and in service. An idle colour or a standby would otherwise keep a service below
  * its minimum for ever, and each drain would lower the minimum for the next one.
  */
 function countIntended(service: RegistryService, remembered: readonly Place[]): number {
   const { list } = service.instances
   const stopped = new Set(remembered.map(addressOf)).difference(new Set(list.map(addressOf)))
-  const instances = Instances.of(list.map(asWorking))
+  const working = Array.from(list, (one) => ({
+    ...asWorking(one),
+    weight: one.weight || FULL_WEIGHT,
+  }))
+  const instances = Instances.of(working)
   return listServing({ ...service, instances }).length + stopped.size
 }
 

@@ -62,7 +62,7 @@ export interface FreeTimeQuery {
 export interface AddressFreeTime extends Endpoint, Pick<FreeTime, 'waitsFor'> {
   readonly ref: ServiceRef
   readonly freeInMs: number
-  /** True if the address has never left, or has returned to a list that it had left. */
+  /** True if the service's own name returns the address, or if it has left none of its lists. */
   readonly isServed: boolean
   /** The bridges whose other registry still offers the address. */
   readonly offeredBy: readonly string[]
@@ -252,13 +252,14 @@ export class FreeTimes {
       return { freeAt: (outOfCachesAt(instance) ?? 0) - clock.wall() + now, waitsFor: 'caches' }
     })
     const { freeAt, waitsFor } = [
-      ...lasting.map((departure) => findFreeTime(departure, graceMs)),
+      ...lasting.map((it) => findFreeTime(it, graceMs, view.isEmptiedByDrain(it))),
       ...drainTimes,
     ].reduce((latest, time) => (time.freeAt > latest.freeAt ? time : latest), {
       freeAt: now,
       waitsFor: 'caches',
     })
-    const isServed = lasting.length === 0 && view.isInDns(address)
+    // A canary that has left the service's own name is free, although its extra name returns it.
+    const isServed = view.isInOwnName(address) || (lasting.length === 0 && view.isInDns(address))
     const offeredBy = [...new Set(offers.get(endpointId(address))?.map(({ bridge }) => bridge))]
     const freeInMs = Math.ceil(freeAt - now)
     return { ref: service.ref, ip, port, freeInMs, waitsFor, isServed, offeredBy }

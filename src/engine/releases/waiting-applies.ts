@@ -3,11 +3,13 @@
  * (`core/releases/wishes.ts`). A newer one first asks which services have such a release, which is
  * nearly always none. Only for those does it send its wishes.
  */
+import { PREVIOUS_LEVEL } from '../../core/registry/features.ts'
 import type { Plan } from '../../core/releases/plan.ts'
 import { contradicts, type Wish } from '../../core/releases/wishes.ts'
 import { ignore } from '../../kernel/errors.ts'
 import { asObject, asObjects, asString, asStrings, parseJson } from '../../kernel/json.ts'
 import type { ClusterQueries } from '../cluster/cluster-queries.ts'
+import type { PeerFeatures } from '../ports.ts'
 
 const LIST_TOPIC = 'waiting-applies'
 const END_TOPIC = 'end-applies'
@@ -31,15 +33,21 @@ interface Awaited {
 
 type Wishes = readonly (readonly [service: string, wish: Wish])[]
 
+interface Deps {
+  readonly queries: Pick<ClusterQueries, 'handle' | 'query'> | undefined
+  readonly features: PeerFeatures | undefined
+}
+
 export class WaitingApplies {
-  readonly #queries: Pick<ClusterQueries, 'handle' | 'query'> | undefined
+  readonly #deps: Deps
   readonly #waiting = new Set<WaitingApply>()
   /** Hundreds of hosts may apply at once, so all that arrive during one query share the next. */
   #runningQuery: Promise<unknown> = Promise.resolve()
   #nextQuery: Promise<readonly Awaited[]> | undefined
 
-  constructor(queries: Pick<ClusterQueries, 'handle' | 'query'> | undefined) {
-    this.#queries = queries
+  constructor(deps: Deps) {
+    this.#deps = deps
+    const { queries } = deps
     queries?.handle(LIST_TOPIC, () => JSON.stringify(this.#listHere()))
     queries?.handle(END_TOPIC, async (text) => {
       const { owner, wishes } = asObject(parseJson(text))
@@ -67,7 +75,7 @@ export class WaitingApplies {
         service,
         ...it,
       }))
-      await this.#queries?.query(END_TOPIC, JSON.stringify({ owner, wishes: part }))
+      await this.#query(END_TOPIC, JSON.stringify({ owner, wishes: part }))
     }
   }
 
@@ -78,18 +86,24 @@ export class WaitingApplies {
   }
 
   #askPeers(): Promise<readonly Awaited[]> {
-    const queries = this.#queries
-    if (queries === undefined) return Promise.resolve([])
+    if (this.#deps.queries === undefined) return Promise.resolve([])
     this.#nextQuery ??= this.#runningQuery.then(async () => {
       this.#nextQuery = undefined
-      const replies = queries.query(LIST_TOPIC, '')
+      const replies = this.#query(LIST_TOPIC, '')
       this.#runningQuery = replies.catch(ignore)
-      const entries = (await replies).answers.flatMap((text) => asObjects(parseJson(text)))
+      const entries = (await replies).flatMap((text) => asObjects(parseJson(text)))
       return entries.map(({ owner, services }) => {
         return { owner: asString(owner), services: asStrings(services) }
       })
     })
     return this.#nextQuery
+  }
+
+  /** A member of 0.12.0 would not reply, and so would delay every apply by a second. */
+  async #query(topic: string, text: string): Promise<readonly string[]> {
+    const { queries, features } = this.#deps
+    const to = features?.others.filter((name) => features.featureLevelOf(name) !== PREVIOUS_LEVEL)
+    return (await queries?.query(topic, text, to && { to }))?.answers ?? []
   }
 
   async #endHere(owner: string, wishes: Wishes): Promise<void> {

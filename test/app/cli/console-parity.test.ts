@@ -68,6 +68,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'PUT login': NO_SESSION,
   'DELETE login': NO_SESSION,
   'POST host/impact': 'It changes nothing. A command gets the risks with its change.',
+  'POST instances/free': 'It changes nothing. A command asks it during --wait.',
   'POST namespace/impact': 'It changes nothing. A command gets the risks with its change.',
   'POST service/impact': 'It changes nothing. A command gets the risks with its change.',
   'POST config/check': 'It serves the editor. config set checks the syntax itself.',

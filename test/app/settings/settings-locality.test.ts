@@ -73,6 +73,7 @@ test('a namespace has a TTL, a number of answers, or both', () => {
     sites: new Set(),
     ttl: 2,
     graceMs: 35_000,
+    failOpen: true,
     answers: 0,
     locality: 'prefer',
     namespaces: new Map([

@@ -28,6 +28,7 @@ test.each([
   ['a last address needs no grace', { ...LAST, ...PROXIED }, 0, 6, 'proxies'],
   ['the grace is shorter than a proxy needs', { ...CALLED, ...PROXIED }, 2, 6, 'proxies'],
 ])('the free time if %s', (_, facts, graceSeconds, seconds, waitsFor) => {
-  const time = findFreeTime({ ...DEPARTURE, ...facts }, graceSeconds * 1_000)
+  const departure = { ...DEPARTURE, ...facts }
+  const time = findFreeTime(departure, graceSeconds * 1_000, departure.isLast)
   expect(time).toEqual({ freeAt: seconds * 1_000, waitsFor })
 })

@@ -217,8 +217,13 @@ function routeTo(colour: string, check = FAST_CHECK): string {
 test('a colour that starts only in part gets the verdict that a repeat would give', async () => {
   const [blue, repaired, dead] = ['127.3.8.1', '127.3.8.2', '127.3.8.3']
   const instances = [at(blue, BLUE), at(repaired, GREEN), at(dead, GREEN)]
-  await start(blue)
+  // An instance that has never passed would count as new, and hold up the switch.
+  await start(blue, repaired, dead)
   await release('partly', instances, routeTo('blue'))
+  await eventually(async () =>
+    expect((await cairn('service show partly')).stdout).not.toContain('pending'),
+  )
+  for (const ip of [repaired, dead]) await stopAndNotice('partly', ip)
   expect(await releaseAtOnce('partly', instances, routeTo('green'))).toMatchObject({ code: 3 })
 
   const flip = cairn(`${write('partly', instances, routeTo('green'))} --prune --timeout 2`)

@@ -190,7 +190,7 @@ async function files(): Promise<void> {
   }
   logStep('an invalid, missing or conflicting file fails the unit, and nginx stays in DNS')
 
-  machines.do('a', `printf '[service.slow]\\ninstances = [":80"]\\nttl = "100s"\\n' >>${FILE}`)
+  machines.do('a', `printf '[service.slow]\\ninstances = [":80"]\\nttl = "150s"\\n' >>${FILE}`)
   machines.do('a', `systemctl reload ${UNIT}`)
   await eventually(() => assert.deepEqual(resolve('slow'), [ADDRESSES.a]))
   await addReplacement('slow')
@@ -199,7 +199,7 @@ async function files(): Promise<void> {
   machines.do('a', `! systemctl is-failed ${UNIT} && cp /saved ${FILE} && systemctl start nginx`)
   await expectInDns('a', 'b')
   assert.deepEqual(resolve('slow'), [ADDRESSES.b])
-  logStep(`with a TTL of 100 s, stopping took ${seconds} s and logged a warning`)
+  logStep(`with a TTL of 150 s, stopping took ${seconds} s and logged a warning`)
 }
 
 async function names(): Promise<void> {

@@ -109,7 +109,7 @@ async function omitListedAsUp(
   for (const [namespaceId, members] of Map.groupBy(unchanged, ({ namespace }) => namespace)) {
     if (members.length < LISTED_MIN) continue
     const list = await callRoute(url, 'GET /services', { namespaceId })
-    const plain = list.services.filter(({ status, statuses }) => isUp(status) && !statuses)
+    const plain = list.services.filter((it) => isUp(it.status) && !it.statuses && !it.pending)
     const upNames = new Set(plain.map(groupedName))
     for (const member of members) if (upNames.has(member.service)) unsure.delete(member)
   }
@@ -124,16 +124,30 @@ function examine(plan: ServicePlanJson, service: ServiceResponse): Findings {
   const linesOf = (wanted: Verdict): readonly string[] =>
     problems.flatMap(({ line, verdict }) => (verdict === wanted ? line : []))
   const describe = (instance: InstanceJson): string => describeInstance(instance, service)
+  const failing = listUnhealthy(service, plan.addedToTraffic)
   const onTrial = listUnhealthy(service, plan.addedAtZeroShare)
   return {
     failingNames: linesOf('wait'),
-    failingInstances: listUnhealthy(service, plan.addedToTraffic).map(describe),
+    failingInstances: failing.map(describe),
     unchecked: onTrial.filter((instance) => !hasResult(instance)).map(describe),
     warnings: [
       ...linesOf('warn').map((line) => `${line}; this command has not changed it`),
       ...onTrial.filter(hasResult).map((instance) => `${describe(instance)}; its share is 0%`),
+      ...describeLeftPending(service, failing.length + onTrial.length),
     ],
   }
+}
+
+/**
+ * Reports the instances that an earlier command has added in vain. Failing for them would block
+ * every later change, and a release that would give them traffic waits for them anyway.
+ */
+function describeLeftPending(
+  { dns, pending = 0 }: ServiceResponse,
+  named: number,
+): readonly string[] {
+  if (pending <= named) return []
+  return [`${dns} has ${countOf(pending - named, 'instance')} that no check has found healthy yet`]
 }
 
 function hasResult({ failure }: InstanceJson): boolean {

@@ -138,7 +138,7 @@ export function warnOfSilentMembers(
     warn(context, `member ${name} did not confirm the change; it is unreachable or older`)
 }
 
-/** DNS cannot close a connection, but a graceful stop does so without a failed request. */
+/** DNS cannot close a connection, but a graceful stop lets the requests on it finish. */
 export function adviseGracefulStop({ writeStderr }: Context, subject: string): void {
   writeStderr(`stop ${subject} gracefully, because callers may still have open connections\n`)
 }

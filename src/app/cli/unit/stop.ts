@@ -25,15 +25,21 @@ import { isTransient, withTimeout } from './timeout.ts'
 import type { UnitArgs } from './usage.ts'
 
 /**
- * Measured from the start of the process, and below the unit's `TimeoutStopSec` of 100 s. It has
- * room for the default grace twice: that of a host which stops at the same time, and its own.
+ * The time for the application of another host to restart, once that host's grace is over. A JVM
+ * often needs half a minute, and stopping meanwhile would leave the callers nothing.
  */
-const STOP_DEADLINE_MS = 28_000 + 2 * DEFAULT_GRACE_MS
+const RESTART_MS = 60_000
+/**
+ * Measured from the start of the process, and below the unit's `TimeoutStopSec` of 145 s. It has
+ * room for the grace and the restart of a host which stops at the same time, and for its own grace.
+ */
+const STOP_DEADLINE_MS = 13_000 + RESTART_MS + 2 * DEFAULT_GRACE_MS
 /** Enough for a member to notice that it has lost its quorum, and for another to take over. */
 const FAILOVER_TIMEOUT_MS = 10_000
 /**
- * Enough for another host to wait for caches and proxies, restart and pass a check. It counts from
- * the start of the process, or from the end of that host's grace.
+ * The wait for a replacement while no other host is in its grace, from the start of the process.
+ * The other instances may then be dead, so it is only enough for caches, proxies and a quick
+ * restart.
  */
 const REPLACEMENT_WAIT_MS = 10_000 + PROXY_DELAY_MS
 /** The longest wait for another host's grace, after which the unit's own still fits. */
@@ -107,7 +113,8 @@ async function findReplacementDeadline(
   const graceEnds = (others?.instances ?? [])
     .filter(({ waitsFor }) => isGrace(waitsFor))
     .map(({ freeInMs }) => performance.now() + freeInMs)
-  return Math.min(Math.max(0, ...graceEnds), OTHER_GRACE_MAX_MS) + REPLACEMENT_WAIT_MS
+  if (graceEnds.length === 0) return REPLACEMENT_WAIT_MS
+  return Math.min(Math.max(...graceEnds), OTHER_GRACE_MAX_MS) + RESTART_MS
 }
 
 /**
@@ -134,7 +141,8 @@ async function drainWhenReplaced(
         timeoutMs,
       ).catch((error: unknown) => {
         // A server that has responded before, or has only been paused, will probably be back.
-        const mayReturn = hasCode(error, 'late') || (deadline !== undefined && isTransient(error))
+        const mayReturn =
+          hasCode(error, 'late', 'overloaded') || (deadline !== undefined && isTransient(error))
         if (!mayReturn || !mayWait) throw error
         return 'replacement_expected' as const
       })

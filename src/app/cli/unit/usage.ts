@@ -18,7 +18,7 @@ export const UNIT_USAGE: CommandUsage<Verb> = defineCommand({
     stop: {
       synopsis: 'UNIT FILE',
       summary:
-        'drain the instances if others can take over, and wait at most 100 s for their callers',
+        'drain the instances if others can take over, and wait at most 145 s for their callers',
     },
   },
   notes: [

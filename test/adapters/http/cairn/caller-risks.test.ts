@@ -118,6 +118,11 @@ describe('min_healthy', () => {
     expect(await reasonsOf(http)).toEqual(['below_min_healthy'])
   })
 
+  test('counts instances with a weight of 0', async () => {
+    await using http = await start(['weight=0', 'weight=0', '', ''], { min_healthy: '50%' })
+    expect(await drainHost(http, 3)).toBe(BELOW)
+  })
+
   test('takes no percentage of an idle colour, and counts none of its instances', async () => {
     const v1 = 'metadata={"version":"v1"}'
     await using http = await start([v1, v1, V2, V2], { route: 'version=v1', min_healthy: '100%' })

@@ -235,3 +235,27 @@ test.each(['{}', '[{}]', '[{"serviceName":"web","ip":"10.0.0.1"}]'])(
     expect(status).toBe(400)
   },
 )
+
+test('a name that moves to another service keeps the grace of its last instance', async () => {
+  await apply([1], { names: { shop: '*' } })
+  lookUp('A', 'shop')
+  const definition = JSON.stringify({ instances: ['10.0.0.1:80'], check: { type: 'none' } })
+  const form = { serviceName: 'web', owner: 'git', prune: 'true', definition, acceptAll: 'true' }
+  await send('PUT /cairn/v1/service/definition', form)
+  const services = JSON.stringify([{ serviceName: 'web' }])
+  const { instances } = JSON.parse(await send('POST /cairn/v1/instances/free', { services }))
+  expect(instances).toMatchObject([{ waitsFor: 'callers' }])
+})
+
+test('an instance whose successor is still pending keeps its grace', async () => {
+  await apply([1])
+  lookUp('A')
+  await apply([2], { check: { type: 'tcp' } })
+  expect(await ask()).toBe('1: 36 s for callers')
+})
+
+test('an instance that has left only an extra name is still served', async () => {
+  await apply([1, CANARY, { ...CANARY, address: '10.0.0.3:80' }], { names: { next: 'v=2' } })
+  await apply([1, 2, { ...CANARY, address: '10.0.0.3:80' }], { names: { next: 'v=2' } })
+  expect(await ask(2)).toBe('2: served')
+})

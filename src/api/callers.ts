@@ -101,6 +101,10 @@ export interface FreeTimeJson {
   readonly waitsFor: 'caches' | 'proxies' | 'callers' | 'last_instance'
   /** True if the address is in traffic. It is then not free, whatever the time. */
   readonly isServed: boolean
+  /**
+   * True if all instances that took over have failed since. The address is then not free either.
+   */
+  readonly isNeeded: boolean
   /** The bridges whose other registry still offers the address. It is not free while any does. */
   readonly offeredBy: readonly string[]
 }

@@ -40,6 +40,8 @@ export interface Departure extends Endpoint {
   readonly isPersistent: boolean
   /** True if the list was empty afterwards. */
   readonly isLast: boolean
+  /** True if the list had a healthy instance afterwards. */
+  readonly hadSuccessor: boolean
   readonly leftAt: number
   /** When the address has expired from every DNS cache that honours the TTL. */
   readonly clearAt: number
@@ -91,6 +93,7 @@ export class ServedAddresses {
   readonly #service: RegistryService
   readonly #failOpen: boolean
   readonly #served = new Map<ListName, ReadonlySet<string>>()
+  #isDown: boolean | undefined
   #dnsLists: readonly ListName[] | undefined
   #byAddress: ReadonlyMap<string, readonly Instance[]> | undefined
 
@@ -116,6 +119,16 @@ export class ServedAddresses {
     return this.instancesAt(departure).some(isWithdrawn)
   }
 
+  /** Returns true if the instances that took over the service's own name have all failed since. */
+  hasLostSuccessors({ list, hadSuccessor }: Departure): boolean {
+    if (list !== OWN_LIST || !hadSuccessor) return false
+    // A deleted service has nobody left to wait for.
+    this.#isDown ??=
+      this.#service.instances.size > 0 &&
+      !listServed(this.#service, OWN_LIST, false).some(({ healthy }) => healthy)
+    return this.#isDown
+  }
+
   isInDns(address: Endpoint): boolean {
     this.#dnsLists ??= listDnsLists(this.#service, this.#failOpen)
     return this.#dnsLists.some((list) => this.isIn(list, address))
@@ -139,19 +152,19 @@ export function findDeparted(
   after: RegistryService,
   list: ListName,
   failOpen: boolean,
-): { readonly instances: readonly Instance[]; readonly isLast: boolean } {
+): { readonly instances: readonly Instance[] } & Pick<Departure, 'isLast' | 'hadSuccessor'> {
   const offered =
     list === NACOS_LIST
       ? listForClients(before, failOpen)
       : (trafficOfList(before, list, failOpen)?.chosen ?? [])
   const kept = listServed(after, list, failOpen)
-  const isLast = kept.length === 0
+  const rest = { isLast: kept.length === 0, hadSuccessor: kept.some(({ healthy }) => healthy) }
   // Most changes take nothing out, and keys are cheaper to compare than addresses.
   const keptKeys = new Set(kept.map(({ key }) => key))
   const missing = offered.filter(({ key }) => !keptKeys.has(key))
-  if (missing.length === 0) return { instances: [], isLast }
+  if (missing.length === 0) return { instances: [], ...rest }
   const keptAddresses = new Set(kept.map(endpointId))
-  return { instances: missing.filter((one) => !keptAddresses.has(endpointId(one))), isLast }
+  return { instances: missing.filter((one) => !keptAddresses.has(endpointId(one))), ...rest }
 }
 
 /**
@@ -207,6 +220,7 @@ export function parseDepartures(json: unknown): readonly Departure[] {
       list: asString(row.list),
       isPersistent: row.isPersistent === true,
       isLast: row.isLast === true,
+      hadSuccessor: row.hadSuccessor === true,
       leftAt,
       clearAt,
       handedOutAt: typeof handedOutAt === 'number' ? handedOutAt : undefined,

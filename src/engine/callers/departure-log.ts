@@ -235,7 +235,7 @@ export class DepartureLog implements Disposable {
 
   #listDepartures({ before, after, changedAt }: Change, list: ListName): readonly Departure[] {
     const { clock, drains, failOpen } = this.#deps
-    const { instances, isLast } = findDeparted(before, after, list, failOpen)
+    const { instances, isLast, hadSuccessor } = findDeparted(before, after, list, failOpen)
     if (instances.length === 0) return []
     const fromWall = clock.now() - clock.wall()
     const ttlMs = drains.cachedMs(before)
@@ -251,6 +251,7 @@ export class DepartureLog implements Disposable {
         port: instance.port,
         isPersistent: instance.kind === 'persistent',
         isLast,
+        hadSuccessor,
         leftAt: changedAt,
         clearAt: scheduledAt > changedAt ? scheduledAt : changedAt + drains.clearsAfterMs(ttlMs),
         handedOutAt: couldReturnIt ? lookedUpAt + fromWall + ttlMs : undefined,

@@ -64,6 +64,10 @@ export interface AddressFreeTime extends Endpoint, Pick<FreeTime, 'waitsFor'> {
   readonly freeInMs: number
   /** True if the service's own name returns the address, or if it has left none of its lists. */
   readonly isServed: boolean
+  /**
+   * True if the instances that took over have failed, so that this one may be the only good one.
+   */
+  readonly isNeeded: boolean
   /** The bridges whose other registry still offers the address. */
   readonly offeredBy: readonly string[]
 }
@@ -262,7 +266,8 @@ export class FreeTimes {
     const isServed = view.isInOwnName(address) || (lasting.length === 0 && view.isInDns(address))
     const offeredBy = [...new Set(offers.get(endpointId(address))?.map(({ bridge }) => bridge))]
     const freeInMs = Math.ceil(freeAt - now)
-    return { ref: service.ref, ip, port, freeInMs, waitsFor, isServed, offeredBy }
+    const isNeeded = lasting.some((departure) => view.hasLostSuccessors(departure))
+    return { ref: service.ref, ip, port, freeInMs, waitsFor, isServed, isNeeded, offeredBy }
   }
 
   /** Returns the IDs of the names that have lost an address, for a member of 0.12.0. */

@@ -8,6 +8,7 @@ const DEPARTURE: Departure = {
   list: '',
   isPersistent: true,
   isLast: false,
+  hadSuccessor: true,
   leftAt: 0,
   clearAt: 1_000,
   hasProxy: false,

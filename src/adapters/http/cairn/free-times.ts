@@ -47,7 +47,7 @@ function parseSubjects(items: unknown): FreeTimeQuery['subjects'] {
 }
 
 function timeToJson(time: AddressFreeTime, wall: number): FreeTimeJson {
-  const { ref, ip, port, freeInMs, waitsFor, isServed, offeredBy } = time
+  const { ref, ip, port, freeInMs, waitsFor, isServed, isNeeded, offeredBy } = time
   return {
     namespace: ref.namespace,
     service: groupedName(ref),
@@ -57,6 +57,7 @@ function timeToJson(time: AddressFreeTime, wall: number): FreeTimeJson {
     freeAt: isoDate(wall + freeInMs),
     waitsFor,
     isServed,
+    isNeeded,
     offeredBy,
   }
 }

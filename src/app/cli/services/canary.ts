@@ -8,10 +8,12 @@ import { formatRows, sanitizeForTerminal } from '../format-output.ts'
 import type { CanaryArgs } from './canary-usage.ts'
 import { adviseGracefulStop, toSubject, waitAfterChange } from './free-wait.ts'
 import { serviceParams } from './instance-params.ts'
+import { CairnError } from '../../../kernel/errors.ts'
 import { resolveService } from './resolve-service.ts'
 
 const OUTAGES: ReadonlySet<string> = new Set([
   'no_healthy_instance',
+  'no_address',
   'empty_share',
   'site_unserved',
   'site_on_canary',
@@ -36,8 +38,11 @@ export async function runCanary(args: CanaryArgs, context: ClientCommandContext)
     if (response.risks?.some(({ kind }) => OUTAGES.has(kind))) {
       const wanted = action === 'promote' ? 'new' : 'old'
       context.writeStderr(`first start the ${wanted} version for the clients that are affected\n`)
-    }
-    await adviseOnStop(args, context, toSubject(params))
+      const undo = `to undo this change, set the split back to ${previous}`
+      if (changed) context.writeStderr(`${sanitizeForTerminal(undo)}\n`)
+      if (isOn(args.flags, 'wait'))
+        throw new CairnError('conflict', 'the change is made, but do not stop any instance yet')
+    } else await adviseOnStop(args, context, toSubject(params))
     if (owners.length === 0)
       context.writeStderr('afterwards, remove the split with cairn canary finish\n')
   }

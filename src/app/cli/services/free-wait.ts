@@ -55,7 +55,7 @@ export interface FreeOutcome {
   /** The time that is left if the wait was given up, and otherwise 0. */
   readonly leftMs: number
   readonly silentMembers: readonly string[]
-  /** The instances that have returned to traffic, or that another registry still offers. */
+  /** The instances that have returned to traffic, are needed again, or that a registry offers. */
   readonly inUse: readonly FreeTimeJson[]
 }
 
@@ -81,6 +81,9 @@ export async function waitUntilFree(context: Context, wait: FreeWait): Promise<F
     const { silentMembers } = response
     const back = awaited.filter((one) => one.isServed && wasOut.has(describeInstance(one)))
     if (back.length > 0) return { hasWaited, leftMs: 0, silentMembers, inUse: back }
+    // A successor may fail for a moment. What counts is its state when the old one would stop.
+    const needed = awaited.filter((one) => one.isNeeded && one.freeInMs === 0)
+    if (needed.length > 0) return { hasWaited, leftMs: 0, silentMembers, inUse: needed }
     awaited = awaited.filter((one) => one.freeInMs + one.offeredBy.length > 0)
     const last = awaited.toSorted((a, b) => a.freeInMs - b.freeInMs).at(-1)
     if (last === undefined) return { hasWaited, leftMs: 0, silentMembers, inUse: [] }
@@ -123,8 +126,13 @@ export async function waitAfterChange(
 export function checkUnused({ inUse }: FreeOutcome): void {
   if (inUse.length === 0) return
   const names = listNames(inUse.map(describeInstance))
+  const advice = `do not stop ${inUse.length === 1 ? 'it' : 'them'}`
   if (inUse.some(({ isServed }) => isServed))
-    throw new CairnError('conflict', `traffic has returned to ${names}; do not stop it`)
+    throw new CairnError('conflict', `traffic has returned to ${names}; ${advice}`)
+  if (inUse.some(({ isNeeded }) => isNeeded)) {
+    const problem = `no instance that took over from ${names} is healthy any more`
+    throw new CairnError('conflict', `${problem}; ${advice}, and undo the change`)
+  }
   const bridges = listNames([...new Set(inUse.flatMap(({ offeredBy }) => offeredBy))])
   const problem = `the registry of the bridge ${bridges} still offers ${names} to its clients`
   throw new CairnError('conflict', `${problem}; take it offline there, and repeat the command`)

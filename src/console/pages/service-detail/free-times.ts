@@ -47,8 +47,8 @@ export function useFreeTimes(
   return answer?.key === key ? answer.times : undefined
 }
 
-export function isFree({ freeInMs, isServed, offeredBy }: FreeTimeJson): boolean {
-  return freeInMs === 0 && !isServed && offeredBy.length === 0
+export function isFree({ freeInMs, isServed, isNeeded, offeredBy }: FreeTimeJson): boolean {
+  return freeInMs === 0 && !isServed && !isNeeded && offeredBy.length === 0
 }
 
 async function fetchFreeTimes(

@@ -363,6 +363,7 @@ function drainNoteOf(
   if (isStillInDns) return { variant: 'warn', text: texts.stillInDns(bold(outAt)) }
   if (free === undefined) return { variant: 'warn', text: texts.outOfDns }
   if (free.isServed) return { variant: 'warn', text: texts.addressServed }
+  if (free.isNeeded) return { variant: 'warn', text: texts.isNeeded }
   if (free.offeredBy.length > 0)
     return { variant: 'warn', text: texts.offeredBy(free.offeredBy.join(', ')) }
   return { variant: 'warn', text: texts.removedFromDns(bold(free.freeAt), warning) }

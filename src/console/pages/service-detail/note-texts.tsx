@@ -89,6 +89,7 @@ export const drainTexts = defineTexts(
       </>
     ),
     outOfDns: 'Removed from DNS.',
+    isNeeded: 'No instance that took over is healthy any more. Do not stop this one.',
     addressServed: 'Another instance with this address still gets traffic.',
     offeredBy: (bridges: string) =>
       `The registry of the bridge ${bridges} still sends traffic here. Take it offline there too.`,
@@ -114,6 +115,7 @@ export const drainTexts = defineTexts(
       </>
     ),
     outOfDns: 'DNS 已不再返回该实例。',
+    isNeeded: '接管流量的实例均已不健康，请勿停止此实例。',
     addressServed: '同一地址的另一个实例仍在接收流量。',
     offeredBy: (bridges) => `桥接 ${bridges} 的注册中心仍在向这里发送流量，请同时在那里将其下线。`,
     safeToStop: '可以安全停机。',

@@ -171,11 +171,19 @@ function onlyAddsInstances({ before, after, newKeys }: ServiceVersions): boolean
   })
 }
 
-/** Returns the existing instances of each selector or share that has no healthy one among them. */
-function listStarting({ groups }: TrafficShift, { newKeys }: ServiceVersions): readonly Instance[] {
+/**
+ * Returns the existing instances of each selector or share that has no healthy one among them. If
+ * new instances take over, one that is down in the serving colour is merely their dead neighbour.
+ */
+function listStarting(
+  { groups, selectedKeys }: TrafficShift,
+  { newKeys }: ServiceVersions,
+): readonly Instance[] {
   return groups.flatMap(({ gainers }) => {
     const existing = gainers.filter(({ key }) => !newKeys.has(key))
-    return existing.some(({ healthy }) => healthy) ? [] : existing
+    if (existing.some(({ healthy }) => healthy)) return []
+    const hasNew = existing.length < gainers.length
+    return hasNew ? existing.filter(({ key }) => !selectedKeys.has(key)) : existing
   })
 }
 

@@ -45,6 +45,8 @@ export interface TrafficShift {
   readonly groups: readonly GainingGroup[]
   /** The instances that the name returns after the change, if the gainers work. */
   readonly servingKeys: ReadonlySet<InstanceKey>
+  /** The instances that the name would return before the change, if all were healthy. */
+  readonly selectedKeys: ReadonlySet<InstanceKey>
   /** The instances that the name would return at once. A protect threshold adds unhealthy ones. */
   readonly returnedKeys: ReadonlySet<InstanceKey>
 }
@@ -102,6 +104,7 @@ export function findTrafficShift(versions: ServiceVersions, label: NameLabel): T
     takesLastResort: losesLastResort,
     groups: [...findSkippedSelector(present, expected, hadAnswer), ...emptyShares, ...groups],
     servingKeys: new Set(expected.places.keys()),
+    selectedKeys: new Set(planAnswer(withHealthy(before, 'all'), label).places.keys()),
     returnedKeys: new Set(immediate.places.keys()),
   }
 }

@@ -128,6 +128,20 @@ function judge(row: Row): string {
 }
 
 const TABLES: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
+  'the second of two commits': {
+    'waits for an instance that has never passed': {
+      before: 'a, n, m pending',
+      after: 'n, m',
+      failing: 'm',
+      expected: 'awaits m',
+    },
+    'does not wait for a neighbour that has died': {
+      before: 'a, b, d down, n pending',
+      after: 'd, n',
+      failing: 'd',
+      expected: 'ready',
+    },
+  },
   'a change that moves no traffic': {
     'adds an instance': { before: 'a', after: 'a, b', expected: 'no trial' },
     'adds an instance while a standby serves': {

@@ -6,6 +6,7 @@ import { COMMAND_SPECS } from '../../../src/app/cli/command-table.ts'
 import type { CommandContext } from '../../../src/app/cli/command-types.ts'
 import { describeCommandFailure } from '../../../src/app/cli/exit-codes.ts'
 import { callRoute, callNacosApi } from '../../../src/app/remote/api-client.ts'
+import { DnsClient } from '../../support/dns-client.ts'
 import { runCairn, eventually, TestServer, type CairnRunResult } from '../../support/server.ts'
 import { checkName, probeName } from '../../../src/app/cli/doctor/direct-checks.ts'
 
@@ -250,6 +251,9 @@ test('a change that empties a name asks first, and --yes accepts no risk', async
     'instance add pay 127.0.1.1:80',
     'instance add pay 127.0.1.2:80 --metadata v=2',
   )
+  // A drain may empty an extra name that nobody looks up.
+  using dns = new DnsClient(server.dns)
+  await eventually(async () => expect(await dns.addresses('pay-v2.nacos')).toEqual(['127.0.1.2']))
   const refusing = { ask: async () => 'n' }
   const warning = 'warning: pay-v2.nacos would have no healthy instance\n'
   for (const line of [

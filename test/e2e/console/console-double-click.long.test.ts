@@ -262,7 +262,7 @@ function watchWrites(page: Page): string[] {
   page.on('request', (request) => {
     const { pathname, search } = new URL(request.url())
     const isPreview =
-      /\/(?:impact|check)$/.test(pathname) ||
+      /\/(?:impact|check|free)$/.test(pathname) ||
       `${search}${request.postData()}`.includes('dryRun=true')
     if (request.method() !== 'GET' && !isPreview)
       writes.push(`${request.method()} ${pathname.split('/').at(-1)}`)

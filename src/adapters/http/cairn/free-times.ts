@@ -14,11 +14,14 @@ import { isoDate, jsonReply } from './json-replies.ts'
 
 /** The subjects are parsed without a pause, so a client sends more in several requests. */
 const SUBJECTS_MAX = 1_000
+/** Enough for that many subjects with the longest names, once a form has escaped them. */
+const BYTES_MAX = 2 * 1_024 * 1_024
 
 /** Returns the endpoint that tells when instances may be stopped. It changes nothing. */
-export function freeTimesEndpoint({ freeTimes, clock }: HttpDeps): AnyEndpoint {
+export function freeTimesEndpoint({ freeTimes, clock, limits }: HttpDeps): AnyEndpoint {
   return apiEndpoint({
     route: 'POST /instances/free',
+    bytesMax: Math.min(BYTES_MAX, limits.bodyBytesMax),
     parse: ({ params }) => ({
       text: requiredParam(params, 'services'),
       owner: optionalOwner(params),

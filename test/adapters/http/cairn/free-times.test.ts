@@ -281,3 +281,11 @@ test('an instance is needed again while all that took over are unhealthy', async
   await setHealth('true')
   expect(await isNeeded()).toBe(false)
 })
+
+test('one request takes a thousand services', async () => {
+  const subjects = Array.from({ length: 1_000 }, (_, i) => {
+    return { namespaceId: 'public', serviceName: `DEFAULT_GROUP@@a-service-with-a-long-name-${i}` }
+  })
+  const text = await send('POST /cairn/v1/instances/free', { services: JSON.stringify(subjects) })
+  expect(JSON.parse(text).instances).toEqual([])
+})

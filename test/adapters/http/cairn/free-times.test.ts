@@ -260,19 +260,20 @@ test('an instance that has left only an extra name is still served', async () =>
   expect(await ask(2)).toBe('2: served')
 })
 
+const isNeeded = async (): Promise<boolean> => {
+  const services = JSON.stringify([{ serviceName: 'web', ip: '10.0.0.1', port: 80 }])
+  return JSON.parse(await send('POST /cairn/v1/instances/free', { services })).instances[0].isNeeded
+}
+
+const setHealth = (healthy: string): Promise<string> =>
+  send('PUT /nacos/v1/ns/health/instance', {
+    serviceName: 'web',
+    ip: '10.0.0.2',
+    port: '80',
+    healthy,
+  })
+
 test('an instance is needed again while all that took over are unhealthy', async () => {
-  const isNeeded = async (): Promise<boolean> => {
-    const services = JSON.stringify([{ serviceName: 'web', ip: '10.0.0.1', port: 80 }])
-    return JSON.parse(await send('POST /cairn/v1/instances/free', { services })).instances[0]
-      .isNeeded
-  }
-  const setHealth = (healthy: string): Promise<string> =>
-    send('PUT /nacos/v1/ns/health/instance', {
-      serviceName: 'web',
-      ip: '10.0.0.2',
-      port: '80',
-      healthy,
-    })
   await apply([1, 2])
   await drain(1)
   expect(await isNeeded()).toBe(false)

@@ -44,7 +44,8 @@ export async function replayListings(
   command?: string,
   serverCommand: string | undefined = command,
 ): Promise<string> {
-  await using server = await TestServer.start({ command: serverCommand })
+  // As in the transcript, the server has the default grace, so that its backup does not name one.
+  await using server = await TestServer.start({ command: serverCommand, hasGrace: true })
   writeFileSync(join(server.folder, 'app.yaml'), 'port: 80\n')
   const env = { CAIRN_SERVER: server.url, CAIRN_CONFIG: '/dev/null' }
   let replayed = ''

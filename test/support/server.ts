@@ -24,6 +24,8 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>
   /** True to leave the schedule of backups to the settings. */
   readonly makesBackups?: boolean
+  /** True to keep the default grace, which only the tests of the wait need. */
+  readonly hasGrace?: boolean
   /** A command that wraps `node`, such as `unshare`. */
   readonly wrapper?: readonly string[]
   /** The `cairn` command of a build, to run instead of `node` with the entry point. */
@@ -52,14 +54,15 @@ export class TestServer implements AsyncDisposable {
   private constructor(folder: string, options: StartOptions) {
     this.folder = folder
     const ports = ['--http.port=0', '--dns.port=0']
+    // A build of an older release lacks the setting of the grace.
+    const isOtherBuild = (options.command ?? options.main) !== undefined
     // Some tests listen beyond loopback. Only the login tests need authentication.
     const usual = [
       ...ports,
       '--dns.warm-up=0s',
       '--health.checks=false',
       '--access.allow-unauthenticated',
-      // Only the tests of the wait need a grace. A build of an older release lacks the setting.
-      ...((options.command ?? options.main) === undefined ? ['--dns.grace=0s'] : []),
+      ...(options.hasGrace === true || isOtherBuild ? [] : ['--dns.grace=0s']),
       // A backup would run ten seconds into a test, and in any test at 03:17.
       ...(options.makesBackups === true ? [] : ['--backup.time=off']),
     ]

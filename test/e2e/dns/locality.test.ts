@@ -128,7 +128,8 @@ test('a promotion that leaves a site without addresses warns, and degrades the n
     `--server=${server.url}`,
   ])
   expect(stderr).toContain('clients in sh would get no healthy instance for web.nacos')
-  expect(stderr).toMatch(/^first start the new version .*\n.* stop the old instances/m)
+  expect(stderr).toMatch(/^first start the new version .*\nto undo this change/m)
+  expect(stderr).not.toContain('stop the old instances')
   await eventually(async () => {
     const text = await api.call('GET', '/cairn/v1/dns/explain?name=web.nacos&client=127.2.0.1')
     expect(JSON.parse(text)).toMatchObject({

@@ -93,7 +93,7 @@ test('a running gray release is named whatever its name is', async () => {
 })
 
 test.each([
-  'PUT /nacos/v1/ns/service?serviceName=a&protectThreshold=0',
+  'PUT /cairn/v1/service/policy?serviceName=a&metadata={"dns.ttl":""}',
   'DELETE /nacos/v1/ns/service?serviceName=a',
 ])('a DNS key is named after %s has removed the last setting', async (request) => {
   await using nacos = await ImportTarget.start()

@@ -12,20 +12,22 @@ import {
   vacancyEndOf,
   type Rule,
 } from '../../core/registry/rules/rule.ts'
-import { rulesKey } from '../../core/registry/rules/storage-format.ts'
+import { encodeRules, rulesKey } from '../../core/registry/rules/storage-format.ts'
 import {
   addressSubject,
   listInstancesOf,
   type InstanceTarget,
+  type PlacedInstance,
   type Subject,
 } from '../../core/registry/rules/subject.ts'
-import type { ServiceRef } from '../../core/registry/state.ts'
+import type { ServiceRef, Snapshot } from '../../core/registry/state.ts'
+import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
 import type { Registry } from '../registry/registry.ts'
 import { INTERNAL_WRITE } from '../store/store-client.ts'
-import type { RuleBook } from './rule-book.ts'
+import type { RuleBook, RuleEntry } from './rule-book.ts'
 import type { RuleEdit, Rules } from './rules.ts'
 
 const REVIEW_MS = millis(60_000)
@@ -34,6 +36,10 @@ const RETRY_MS = millis(5_000)
 const NEWCOMER_MS = 86_400_000
 /** The number of such instances that are remembered. */
 const NEWCOMERS_MAX = 1_000
+/** A host's rules have a copy for the previous release, and each deleted entry needs a marker. */
+const SUBJECTS_PER_WRITE = CHANGES_PER_WRITE_MAX / 4
+/** The characters of rules that one write combines. That is far below the limit of the store. */
+const LENGTH_PER_WRITE = 100_000
 
 interface Deps {
   readonly registry: Registry
@@ -89,7 +95,7 @@ export class RuleEnds implements Disposable {
       .flatMap((subject) => [subject, { host: subject.host }])
     for (const subject of subjects) {
       if (rules.get(subject).length === 0) continue
-      await this.#tryEdit(subject, (all) => {
+      await this.#tryEdit([subject], (all) => {
         // A host can be drained for applications that are yet to come. Only the deletion of an
         // instance that it had when it was drained shows that the host is retired.
         const known = all.flatMap(({ host }) => host?.known ?? [])
@@ -133,24 +139,34 @@ export class RuleEnds implements Disposable {
       .map(({ ref, key }) => ({ ref, key }))
     const applied = new Set(present.flatMap(({ instance }) => rulesOf(instance)))
     const occupied = new Set(present.map(({ instance }) => canonicalHostOf(instance)))
+    const due = entries.filter(({ subject, rules }) =>
+      rules.some((rule) => {
+        const isUsed = isLastingHostRule(rule) ? occupied.has(subject.host) : applied.has(rule)
+        return !book.isLive(rule) || this.#withVacancy(rule, isUsed)[0] !== rule
+      }),
+    )
     this.#isReviewing = true
     try {
-      for (const { subject, rules } of entries) {
-        const isUsed = (rule: Rule): boolean =>
-          isLastingHostRule(rule) ? occupied.has(subject.host) : applied.has(rule)
-        const isDue = (rule: Rule): boolean =>
-          !book.isLive(rule) || this.#withVacancy(rule, isUsed(rule))[0] !== rule
-        if (rules.some(isDue) && !(await this.#updateVacancy(subject))) return
+      for (const subjects of splitIntoWrites(due)) {
+        if (!(await this.#updateVacancy(subjects))) return
       }
     } finally {
       this.#isReviewing = false
     }
   }
 
-  /** Looks at the subject again, because an instance may have registered during the review. */
-  #updateVacancy(subject: Subject): Promise<boolean> {
-    return this.#tryEdit(subject, (rules) => {
-      const present = listInstancesOf(this.#deps.registry.snapshot, [subject])
+  /** Looks at the subjects again, because an instance may have registered during the review. */
+  #updateVacancy(subjects: readonly Subject[]): Promise<boolean> {
+    // The subjects share one pass over the registry, unless it changes before a retry.
+    const passes = new WeakMap<Snapshot, readonly PlacedInstance[]>()
+    return this.#tryEdit(subjects, (rules, subject) => {
+      const { snapshot } = this.#deps.registry
+      const present =
+        subject.address === undefined
+          ? passes
+              .getOrInsertComputed(snapshot, () => listInstancesOf(snapshot, subjects))
+              .filter(({ instance }) => canonicalHostOf(instance) === subject.host)
+          : listInstancesOf(snapshot, [subject])
       const isUsed = (rule: Rule): boolean =>
         present.some(({ instance }) => isLastingHostRule(rule) || rulesOf(instance).includes(rule))
       return rules.flatMap((rule) => this.#withVacancy(rule, isUsed(rule)))
@@ -182,22 +198,40 @@ export class RuleEnds implements Disposable {
   /** Without a quorum, the application's own entry serves until the write succeeds. */
   async #endStopHooks(): Promise<void> {
     for (const [key, subject] of this.#restarted) {
-      if (await this.#tryEdit(subject, withoutStopHooks)) this.#restarted.delete(key)
+      if (await this.#tryEdit([subject], withoutStopHooks)) this.#restarted.delete(key)
     }
     const retry = (): void => void this.#endStopHooks()
     this.#retry = this.#restarted.size > 0 ? this.#deps.clock.after(RETRY_MS, retry) : undefined
   }
 
   /** Returns false if the store cannot be written now. */
-  async #tryEdit(subject: Subject, edit: RuleEdit): Promise<boolean> {
+  async #tryEdit(subjects: readonly Subject[], edit: RuleEdit): Promise<boolean> {
     try {
-      await this.#deps.rules.edit(INTERNAL_WRITE, [subject], edit)
+      await this.#deps.rules.edit(INTERNAL_WRITE, subjects, edit)
       return true
     } catch (error) {
       if (error instanceof CairnError) return false
       throw error
     }
   }
+}
+
+/** Groups the subjects of entries, so that the rules of each group fit into one write. */
+function* splitIntoWrites(entries: readonly RuleEntry[]): Generator<readonly Subject[]> {
+  let subjects: Subject[] = []
+  let total = 0
+  for (const { subject, rules } of entries) {
+    const length = encodeRules(rules)?.length ?? 0
+    const isFull = subjects.length === SUBJECTS_PER_WRITE || total + length > LENGTH_PER_WRITE
+    if (isFull && subjects.length > 0) {
+      yield subjects
+      subjects = []
+      total = 0
+    }
+    subjects.push(subject)
+    total += length
+  }
+  if (subjects.length > 0) yield subjects
 }
 
 function withoutStopHooks(rules: readonly Rule[]): readonly Rule[] {

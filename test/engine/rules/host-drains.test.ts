@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { parseHost } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
 import { toWrite } from '../grants.ts'
@@ -46,6 +47,21 @@ test('a rule ends only after its address has had no instance for seven days', as
   expect(await hostDrains.begin(ADMIN, KEEP)).toMatchObject({ isRuleChanged: false })
   expect([await restartAfter(6.9), await restartAfter(6.9)]).toEqual([false, false])
   expect(await restartAfter(7.1)).toBe(true)
+})
+
+test('the rules of many vacant hosts share their writes, and an occupied host keeps its rule', async () => {
+  const built = await build()
+  const { naming, hostDrains, rules, durable } = built.member
+  await naming.register(WEB, FIXED)
+  await hostDrains.begin(ADMIN, KEEP)
+  for (let i = 0; i < 120; i++)
+    await hostDrains.begin(ADMIN, { ...KEEP, host: parseHost(`10.9.0.${i}`), allowsEmpty: true })
+  const before = durable.appliedRevision
+  await passDays(built, 1)
+  expect(durable.appliedRevision - before).toBe(5)
+  expect(rules.list(ADMIN)).toHaveLength(121)
+  await passDays(built, 7.1)
+  expect(rules.list(ADMIN).map(({ subject }) => subject.host)).toEqual([KEEP.host])
 })
 
 test('an instance that registers under a rule is a problem after a day, until a person acts', async () => {

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals'
 import { Button } from './button.tsx'
 import { Modal } from './modal.tsx'
+import { PreviewFailure } from './preview-notes.tsx'
 import { WarningList } from './warning-list.tsx'
 import { shellTexts } from '../foundation/texts.ts'
 
@@ -22,7 +23,12 @@ interface ChoiceOptions extends Question {
   readonly choices: readonly string[]
   /** Set to show that the server is still at work. */
   readonly isWaiting?: boolean
+  /** Set if the preview of the change has failed. The user can then also choose `RETRY`. */
+  readonly previewFailure?: { readonly error: unknown }
 }
+
+/** The choice to request a failed preview again. */
+export const RETRY = 'retry'
 
 interface PendingChoice extends ChoiceOptions {
   readonly answer: (choice?: string) => void
@@ -60,13 +66,17 @@ export function choiceDialog(options: ChoiceOptions): Promise<string | undefined
  * Shows a dialog until `work` has succeeded or failed, and then resolves to true. Resolves to false
  * as soon as the user cancels.
  */
-export function waitDialog(question: Question, work: Promise<unknown>): Promise<boolean> {
+export function waitDialog(
+  question: Question,
+  work: Promise<unknown>,
+  delayMs: number = WAIT_DELAY_MS,
+): Promise<boolean> {
   return new Promise((resolve) => {
     let shown: PendingChoice | undefined
     const timer = setTimeout(() => {
       void choiceDialog({ ...question, choices: [], isWaiting: true }).then(() => resolve(false))
       shown = pending.value
-    }, WAIT_DELAY_MS)
+    }, delayMs)
     const end = (): void => {
       clearTimeout(timer)
       resolve(true)
@@ -85,6 +95,9 @@ export function ConfirmDialogHost() {
       <h2 id="question">{value.title}</h2>
       <p>{value.text}</p>
       {value.isWaiting && <progress aria-labelledby="question" />}
+      {value.previewFailure && (
+        <PreviewFailure {...value.previewFailure} retry={() => value.answer(RETRY)} />
+      )}
       <WarningList warnings={value.warnings} />
       {value.link && (
         <p>

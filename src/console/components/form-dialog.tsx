@@ -1,9 +1,12 @@
 import type { ComponentChildren, JSX } from 'preact'
-import { useId, useRef, useState } from 'preact/hooks'
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { userErrorMessage } from './error-toast.ts'
 import { shellTexts } from '../foundation/texts.ts'
 import { Button } from './button.tsx'
 import { Modal } from './modal.tsx'
+import { PreviewNotes } from './preview-notes.tsx'
+import type { FormPreview } from './preview.ts'
+import { riskTexts } from './risk-texts.ts'
 
 /** The values of a submitted form, by field name. */
 export type FormValues = Readonly<Record<string, string>>
@@ -20,32 +23,45 @@ interface Props {
   readonly isReady?: boolean
   /** Set if saving deletes or overwrites something. */
   readonly isDestructive?: boolean
+  /** The result of `useFormPreview`. The form shows it, and cannot be submitted before it has. */
+  readonly preview?: FormPreview
   readonly save: (values: FormValues) => Promise<unknown>
   /** Called after the dialog closes, so that the parent can unmount it. */
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
 
-/** A modal form. If saving fails, the dialog stays open and shows the error. */
+/**
+ * A modal form. If saving fails, the dialog stays open and shows the error. It cannot be cancelled
+ * while it saves, because closing it would not take back a request that has been sent.
+ */
 export function FormDialog(props: Props) {
-  const { name, title, confirmText, isReady = true, isDestructive, save, onClose, children } = props
+  const { name, title, isReady = true, isDestructive, preview, save, onClose, children } = props
+  const outcome = preview === undefined ? 'answered' : preview.preview?.outcome
+  const isUnchecked = outcome === 'failed'
+  const maySubmit = isReady && (outcome === 'answered' || isUnchecked)
   const id = useId()
   const dialog = useRef<HTMLDialogElement>(null)
   const [errorText, setErrorText] = useState('')
   const [isBusy, setBusy] = useState(false)
+  const [isSaved, setSaved] = useState(false)
   const submit = async (form: HTMLFormElement): Promise<void> => {
     setBusy(true)
     setErrorText('')
     try {
       if ((await save(readFormValues(form))) === KEEP_OPEN) setBusy(false)
-      else dialog.current?.close()
+      else setSaved(true)
     } catch (error) {
       setErrorText(userErrorMessage(error))
       setBusy(false)
     }
   }
+  useLayoutEffect(() => {
+    if (isSaved) dialog.current?.close()
+  }, [isSaved])
+  const isLocked = isBusy && !isSaved
   return (
-    <Modal dialogRef={dialog} name={name} labelledBy={id} onClose={onClose}>
+    <Modal dialogRef={dialog} name={name} labelledBy={id} isLocked={isLocked} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault()
@@ -54,19 +70,24 @@ export function FormDialog(props: Props) {
       >
         <h2 id={id}>{title}</h2>
         {children}
+        {preview && <PreviewNotes {...preview} />}
         {errorText !== '' && (
           <p class="note bad save-error" role="alert" ref={scrollIntoView}>
             {errorText}
           </p>
         )}
         <div class="actions">
-          <Button text={shellTexts().cancel} onClick={() => dialog.current?.close()} />
+          <Button
+            text={shellTexts().cancel}
+            disabledReason={isLocked ? shellTexts().alreadySent : undefined}
+            onClick={() => dialog.current?.close()}
+          />
           <button
             type="submit"
-            class={isDestructive ? 'button danger' : 'button main'}
-            disabled={isBusy || !isReady}
+            class={isDestructive || isUnchecked ? 'button danger' : 'button main'}
+            disabled={isBusy || !maySubmit}
           >
-            {confirmText}
+            {isUnchecked ? riskTexts().proceedUnchecked : props.confirmText}
           </button>
         </div>
       </form>

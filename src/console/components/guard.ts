@@ -2,6 +2,7 @@
  * The one way in which the console sends a change that the server's guard judges.
  *
  * 1. Most actions first ask the server for a preview, and show its risks in their confirmation.
+ *    If the preview fails, the confirmation says so, and offers to try again.
  * 2. The write carries the names whose refusal the user has seen and confirmed, and no others.
  * 3. The server judges again as it writes. If it refuses, because something has changed since the
  *    preview or an instance fails a new check, the user sees that refusal. Confirming it adds its
@@ -13,16 +14,17 @@ import type { GuardJson } from '../../api/risks.ts'
 import { ApiRequestError, type ApiParams } from '../api/client.ts'
 import { accept, NOTHING_ACCEPTED, toGuardParams, type Acceptance } from './acceptance.ts'
 import { runBulkJob, type BulkResult } from './bulk-job.tsx'
-import { confirmDialog, waitDialog, type ConfirmOptions } from './confirm-dialog.tsx'
-import { CancelledError } from './error-toast.ts'
-import { riskTexts } from './risk-texts.ts'
 import {
-  describeRisks,
-  describeTrials,
-  mergeReports,
-  riskQuestion,
-  type RiskPreview,
-} from './risks.ts'
+  choiceDialog,
+  confirmDialog,
+  RETRY,
+  waitDialog,
+  type ConfirmOptions,
+} from './confirm-dialog.tsx'
+import { CancelledError } from './error-toast.ts'
+import { fetchPreview, type AskPreview, type Preview } from './preview.ts'
+import { riskTexts } from './risk-texts.ts'
+import { describeRisks, describeTrials, hasRisks, mergeReports } from './risks.ts'
 
 /** Sends a change. `guard` has the parameters that say what the user has accepted. */
 type Send<Result> = (guard: ApiParams) => Promise<Result>
@@ -31,32 +33,93 @@ type Send<Result> = (guard: ApiParams) => Promise<Result>
 type Question = Omit<ConfirmOptions, 'warnings'>
 
 /**
+ * What to ask before a change. A function gets the server's report, or undefined if the preview has
+ * failed. Without a question, the user is asked only if the change has risks, or may have some.
+ */
+type Wording<Report> = Question | ((report: Report | undefined) => Question | undefined)
+
+/** A preview usually takes a moment, and a dialog for that wait would only flash. */
+const PREVIEW_WAIT_DELAY_MS = 700
+
+/**
  * How long the server tries a changed check. Its default of 60 s would lose the refusal behind
  * proxies such as nginx, which give up on a silent request after that same time.
  */
 const TRIAL_SECONDS = 30
 
 /**
- * Shows a preview in a confirmation, and then sends the change. Without a `question`, the user is
- * asked only if the preview has risks. Rejects with a `CancelledError` if the user declines.
+ * Shows a preview in a confirmation, and then sends the change. Rejects with a `CancelledError` if
+ * the user declines.
  */
-export async function confirmAndSend<Result>(
-  preview: RiskPreview,
+export async function confirmAndSend<Result, Report extends GuardJson>(
+  ask: AskPreview<Report>,
   send: Send<Result>,
-  question?: Question,
+  wording?: Wording<Report>,
 ): Promise<Result> {
-  await confirmPreview(preview, question)
-  return sendGuarded(send, preview)
+  return sendGuarded(send, await confirmPreview(ask, wording))
 }
 
-/** The first half of `confirmAndSend`, for a change that takes several requests. */
-export async function confirmPreview(preview: RiskPreview, question?: Question): Promise<void> {
-  const wording = question ?? riskQuestion(preview, riskTexts().proceed)
-  if (wording === undefined) return
-  // Nobody should have to confirm a change only to learn that it is impossible.
-  if (preview.conflict !== undefined) throw preview.conflict
-  if (!(await confirmDialog({ ...wording, warnings: describeRisks(preview) })))
-    throw new CancelledError()
+/**
+ * The first half of `confirmAndSend`, for a change that takes several requests. Returns the report
+ * that the user has confirmed, which is empty if the user goes on without a preview.
+ */
+export async function confirmPreview<Report extends GuardJson>(
+  ask: AskPreview<Report>,
+  wording?: Wording<Report>,
+): Promise<GuardJson> {
+  for (;;) {
+    const preview = await awaitPreview(ask)
+    // Nobody should have to confirm a change only to learn that it is impossible.
+    if (preview.outcome === 'rejected') throw preview.error
+    const report = preview.outcome === 'answered' ? preview.report : undefined
+    const question = typeof wording === 'function' ? wording(report) : wording
+    if (preview.outcome === 'answered') return confirmReport(preview.report, question)
+    if ((await askAfterFailure(preview.error, question)) === 'proceed') return {}
+  }
+}
+
+/** Returns a preview without which the next question cannot be asked. Offers to repeat a failed one. */
+export async function requirePreview<Report>(
+  ask: AskPreview<Report>,
+  title: string,
+): Promise<Report> {
+  for (;;) {
+    const preview = await awaitPreview(ask)
+    if (preview.outcome === 'answered') return preview.report
+    if (preview.outcome === 'rejected') throw preview.error
+    const choice = await choiceDialog({ title, text: '', choices: [], previewFailure: preview })
+    if (choice !== RETRY) throw new CancelledError()
+  }
+}
+
+/** Asks only if a change has risks, and then with a button that names the action. */
+export function ifRisky(confirmText: string): (report?: GuardJson) => Question | undefined {
+  return (report = {}) =>
+    hasRisks(report) ? { title: riskTexts().title, text: '', confirmText } : undefined
+}
+
+/** Shows the wait for a slow preview, which the user can cancel. */
+async function awaitPreview<Report>(ask: AskPreview<Report>): Promise<Preview<Report>> {
+  const { checkingTitle: title, checking: text } = riskTexts()
+  const request = fetchPreview(ask)
+  if (await waitDialog({ title, text }, request, PREVIEW_WAIT_DELAY_MS)) return request
+  throw new CancelledError()
+}
+
+async function confirmReport(report: GuardJson, question?: Question): Promise<GuardJson> {
+  const wording = question ?? ifRisky(riskTexts().proceed)(report)
+  if (wording === undefined) return report
+  if (await confirmDialog({ ...wording, warnings: describeRisks(report) })) return report
+  throw new CancelledError()
+}
+
+async function askAfterFailure(error: unknown, question?: Question): Promise<'retry' | 'proceed'> {
+  const { unknownTitle, proceedUnchecked } = riskTexts()
+  const { title = unknownTitle, text = '', link } = question ?? {}
+  const choices = [proceedUnchecked]
+  const choice = await choiceDialog({ title, text, link, choices, previewFailure: { error } })
+  if (choice === undefined) throw new CancelledError()
+  return choice === RETRY ? 'retry' : 'proceed'
 }
 
 /**
@@ -65,7 +128,7 @@ export async function confirmPreview(preview: RiskPreview, question?: Question):
  */
 export async function sendGuarded<Result>(
   send: Send<Result>,
-  confirmed: RiskPreview = {},
+  confirmed: GuardJson = {},
 ): Promise<Result> {
   let accepted = accept(NOTHING_ACCEPTED, confirmed)
   for (;;) {
@@ -104,7 +167,7 @@ export async function runGuardedJob<Item>(
   text: string,
   items: readonly Item[],
   send: (item: Item, guard: ApiParams) => Promise<unknown>,
-  confirmed: RiskPreview = {},
+  confirmed: GuardJson = {},
 ): Promise<BulkResult<Item>> {
   let total: BulkResult<Item> = { done: [], error: undefined }
   let accepted = accept(NOTHING_ACCEPTED, confirmed)

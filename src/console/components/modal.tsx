@@ -11,6 +11,8 @@ interface Props {
   readonly dialogRef?: RefObject<HTMLDialogElement | null>
   /** Called when the user presses Escape. Preventing its default keeps the dialog open. */
   readonly onCancel?: (event: Event) => void
+  /** While set, Escape does not close the dialog. */
+  readonly isLocked?: boolean
   readonly onClose: () => void
   readonly children: ComponentChildren
 }
@@ -20,7 +22,7 @@ interface Props {
  * double click neither reaches a dialog that has just opened, nor goes on after one of its actions.
  */
 export function Modal(props: Props) {
-  const { labelledBy, name, dialogRef, onCancel, onClose, children } = props
+  const { labelledBy, name, dialogRef, isLocked, onCancel, onClose, children } = props
   const ownRef = useRef<HTMLDialogElement>(null)
   const dialog = dialogRef ?? ownRef
   useEffect(() => {
@@ -33,8 +35,9 @@ export function Modal(props: Props) {
       class={props.class}
       data-name={name}
       aria-labelledby={labelledBy}
-      onCancel={onCancel}
-      onClose={onClose}
+      onCancel={isLocked ? (event) => event.preventDefault() : onCancel}
+      // Browsers close a dialog on the second Escape in a row, even if the first was prevented.
+      onClose={isLocked ? () => dialog.current?.showModal() : onClose}
       onClickCapture={({ target }) => {
         if (target instanceof Element && target.closest('.actions button')) shieldLastClick()
       }}

@@ -1,67 +1,26 @@
-import { useEffect, useState } from 'preact/hooks'
-import type { GuardJson, RiskReport, TriedInstanceJson } from '../../api/risks.ts'
-import { ApiRequestError } from '../api/client.ts'
+import type { GuardJson, TriedInstanceJson } from '../../api/risks.ts'
 import { accept, NOTHING_ACCEPTED } from './acceptance.ts'
 import { describeCheckError } from './check-error-texts.ts'
-import type { ConfirmOptions } from './confirm-dialog.tsx'
 import { riskTexts } from './risk-texts.ts'
 import { shortTime } from './time.tsx'
 
 const SHOWN_MAX = 20
 
-/** What a change would break. */
-export interface RiskPreview extends Partial<RiskReport> {
-  /** Set if the server could not tell. */
-  readonly hasFailed?: boolean
-  /** The error with which the server rejects the change in the current state, if it does. */
-  readonly conflict?: Error
-}
-
-/** Awaits the server's preview of a change. Never rejects. */
-export function previewRisks(request: Promise<RiskPreview>): Promise<RiskPreview> {
-  return request.catch(toFailedPreview)
-}
-
-function toFailedPreview(error: unknown): RiskPreview {
-  // If the request is invalid or the server is unreachable, the change itself says so.
-  // A caller may have reworded the error, and kept the original as its cause.
-  const failure = error instanceof Error ? (error.cause ?? error) : error
-  const status = failure instanceof ApiRequestError ? failure.status : 500
-  if (status === 409 && error instanceof Error) return { conflict: error }
-  return { hasFailed: status === 429 || status >= 500 }
-}
-
-/** Previews the change of a dialog once. Returns undefined until the server has responded. */
-export function useRiskPreview(request: () => Promise<RiskPreview>): RiskPreview | undefined {
-  const [preview, setPreview] = useState<RiskPreview>()
-  useEffect(() => void previewRisks(request()).then(setPreview), [])
-  return preview
-}
-
-function hasRisks({ risks = [], unlistedRisks = 0, hasFailed }: RiskPreview): boolean {
-  return hasFailed === true || risks.length + unlistedRisks > 0
-}
-
-/** Returns a question whose button names the action, or undefined if a preview has no risks. */
-export function riskQuestion(
-  preview: RiskPreview,
-  confirmText: string,
-): ConfirmOptions | undefined {
-  return hasRisks(preview) ? { title: riskTexts().title, text: '', confirmText } : undefined
+export function hasRisks({ risks = [], unlistedRisks = 0 }: GuardJson): boolean {
+  return risks.length + unlistedRisks > 0
 }
 
 /** Combines the reports on several requests. A risk that several of them have is listed once. */
-export function mergeReports(reports: readonly RiskPreview[]): RiskPreview {
+export function mergeReports(reports: readonly GuardJson[]): GuardJson {
   const all = reports.flatMap(({ risks = [] }) => risks)
   const risks = [...new Map(all.map((risk) => [JSON.stringify(risk), risk])).values()]
-  const sum = (count: (report: RiskPreview) => number | undefined): number =>
+  const sum = (count: (report: GuardJson) => number | undefined): number =>
     reports.reduce((total, report) => total + (count(report) ?? 0), 0)
   return {
     // The list that the user sees is cut off, so the risks that refuse come first.
     risks: risks.toSorted((a, b) => Number(b.refuses === true) - Number(a.refuses === true)),
     unlistedRisks: sum(({ unlistedRisks }) => unlistedRisks),
     unlistedRefusals: sum(({ unlistedRefusals }) => unlistedRefusals),
-    hasFailed: reports.some(({ hasFailed }) => hasFailed),
   }
 }
 
@@ -70,7 +29,7 @@ export function mergeReports(reports: readonly RiskPreview[]): RiskPreview {
  * confirming accepts more than the listed names.
  */
 export function describeRisks(
-  preview: RiskPreview = {},
+  preview: GuardJson = {},
   acceptsAll: boolean = accept(NOTHING_ACCEPTED, preview).isAll,
 ): readonly string[] {
   const texts = riskTexts()
@@ -87,7 +46,6 @@ export function describeRisks(
     more > 0 && texts.more(more),
     unobservedNames > 0 && texts.unobserved(unobservedNames),
     unchecked > 0 && texts.unchecked(unchecked),
-    preview.hasFailed === true && texts.failed,
     acceptsAll && texts.acceptsAll,
   ].filter((line) => line !== false)
 }

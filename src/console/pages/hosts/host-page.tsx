@@ -34,8 +34,7 @@ import { RulesPanel } from './rules-panel.tsx'
 import { hostTexts } from './texts.ts'
 import { isDisabled } from '../service-detail/instance-requests.ts'
 import { toastOnError } from '../../components/error-toast.ts'
-import { describeRisks, useRiskPreview } from '../../components/risks.ts'
-import { WarningList } from '../../components/warning-list.tsx'
+import { useFormPreview } from '../../components/preview.ts'
 import { LookupsPanel } from '../callers/caller-panels.tsx'
 import { isIpAddress } from '../config-list/is-ip-address.ts'
 
@@ -123,19 +122,18 @@ interface DrainProps {
 function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   const texts = hostTexts()
   const [keepsOffline, setKeepsOffline] = useState(true)
-  const preview = useRiskPreview(() => callRoute('POST /host/impact', { ip: host }))
+  const preview = useFormPreview(() => callRoute('POST /host/impact', { ip: host }))
   return (
     <FormDialog
       name="drain-host"
       title={texts.drainTitle(host)}
       confirmText={texts.drain}
       isDestructive
-      isReady={preview !== undefined}
-      save={() => drainHost(host, keepsOffline, preview, refetch)}
+      preview={preview}
+      save={() => drainHost(host, keepsOffline, preview.report, refetch)}
       onClose={onClose}
     >
       <p>{describeDrain(targets)}</p>
-      <WarningList warnings={describeRisks(preview)} />
       <CheckboxField label={texts.keepDrained} checked={keepsOffline} onChange={setKeepsOffline} />
       <p class="field-hint">{texts.restartHint}</p>
     </FormDialog>

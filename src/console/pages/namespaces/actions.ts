@@ -6,7 +6,6 @@ import type { FormValues } from '../../components/form-dialog.tsx'
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 import { confirmAndSend } from '../../components/guard.ts'
-import { previewRisks } from '../../components/risks.ts'
 
 const NAMESPACE_EXISTS = 22002
 const GRANTS_MAX = 5
@@ -79,9 +78,9 @@ export async function submitAlias(
   from: string,
 ): Promise<void> {
   const expected = JSON.stringify({ alias: from })
-  const preview = previewRisks(callRoute('POST /namespace/impact', { namespaceId: id, alias }))
-  await confirmAndSend(await preview, (guard) =>
-    callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected, ...guard }),
+  await confirmAndSend(
+    () => callRoute('POST /namespace/impact', { namespaceId: id, alias }),
+    (guard) => callRoute('PUT /namespace/alias', { namespaceId: id, alias, expected, ...guard }),
   )
   await loadMe()
   toast(namespacesTexts().saved(name))

@@ -15,8 +15,7 @@ import { describeServerError } from '../../foundation/server-errors.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
 import { zoneKeyTexts } from './zone-texts.ts'
-import { confirmAndSend } from '../../components/guard.ts'
-import { previewRisks } from '../../components/risks.ts'
+import { confirmAndSend, requirePreview } from '../../components/guard.ts'
 
 /** Turns a change of records into its preview. */
 export const PREVIEW = { dryRun: true, wait: false } as const
@@ -39,18 +38,20 @@ export async function addRecord(typed: ApiParams): Promise<void> {
   const form = { ...typed, namespaceId: namespaceId.value, note: typed['note'] || undefined }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('POST /record', { ...form, ...options }))
-  // Somebody who picks a taken name would send a part of its traffic to another host.
-  const preview = await send(PREVIEW)
-  const taken = preview.changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
-  const question = taken && {
-    title: texts.addAnother(displayName(taken.name)),
-    text: taken.from,
-    confirmText: texts.add,
-  }
   const response = await confirmAndSend(
-    preview,
+    () => send(PREVIEW),
     (guard) => send({ ...guard, wait: true }),
-    question,
+    (preview) => {
+      // Somebody who picks a taken name would send a part of its traffic to another host.
+      const taken = preview?.changes.find(({ type, from }) => /^A+$/.test(type) && from !== '')
+      return (
+        taken && {
+          title: texts.addAnother(displayName(taken.name)),
+          text: taken.from,
+          confirmText: texts.add,
+        }
+      )
+    },
   )
   const name = displayName(response.changes[0]?.name ?? '')
   const others = response.sharedWith.flatMap(({ names }) => names.map(displayName))
@@ -76,7 +77,7 @@ export async function saveRecord(
   const params = { ...form, name: from.name, namespaceId: namespaceId.value, expected, wait: true }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('PUT /record', { ...params, ...options }))
-  const response = await confirmAndSend(await previewRisks(send(PREVIEW)), send)
+  const response = await confirmAndSend(() => send(PREVIEW), send)
   report(response, recordTexts().saved(displayName(from.name)))
   refetch()
   // The edit dialog closes meanwhile.
@@ -91,8 +92,7 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
   const send = (options: ApiParams): Promise<RecordEditResponse> =>
     explained(callRoute('DELETE /record', { ...params, ...options }))
-  const preview = await previewRisks(send(PREVIEW))
-  const sent = confirmAndSend(preview, send, { title, text, confirmText: texts.remove })
+  const sent = confirmAndSend(() => send(PREVIEW), send, { title, text, confirmText: texts.remove })
   await toastOnError(
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')
@@ -114,8 +114,7 @@ async function offerMove(leftBehind: readonly LeftAddressJson[]): Promise<void> 
     const expected = JSON.stringify({ names })
     const send = (options: ApiParams): Promise<RecordChangeResponse> =>
       explained(callRoute(route, { address, to, expected, wait: true, ...options }))
-    const preview = await previewRisks(send(PREVIEW))
-    const sent = confirmAndSend(preview, send, { title, text, confirmText })
+    const sent = confirmAndSend(() => send(PREVIEW), send, { title, text, confirmText })
     const done = to === undefined ? texts.removed(text) : texts.saved(text)
     if (!(await toastOnError(sent.then((response) => report(response, done))))) return
   }
@@ -135,21 +134,21 @@ export async function deleteZone({ zone }: ZoneJson): Promise<void> {
   const preview = (keepRecords: boolean): Promise<RecordChangeResponse> =>
     send({ keepRecords, ...PREVIEW })
   const run = async (): Promise<void> => {
-    const { removed } = (await preview(false)).counts
+    const { removed } = (await requirePreview(() => preview(false), title)).counts
     const choices = [texts.keepRecords, texts.removeRecords]
     const text = texts.hasRecords(removed)
     const choice = removed === 0 ? texts.keepRecords : await choiceDialog({ title, text, choices })
     if (choice === undefined) return
     const keepRecords = choice === texts.keepRecords
-    const chosen = await preview(keepRecords)
-    const expected = JSON.stringify({ removed: chosen.counts.removed })
+    const removals = keepRecords ? 0 : removed
+    const expected = JSON.stringify({ removed: removals })
     const question = {
       title,
-      text: texts.removeZoneEffect(chosen.counts.removed),
+      text: texts.removeZoneEffect(removals),
       confirmText: recordTexts().remove,
     }
     const response = await confirmAndSend(
-      chosen,
+      () => preview(keepRecords),
       (guard) => send({ keepRecords, expected, ...guard }),
       question,
     )

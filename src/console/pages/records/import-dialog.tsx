@@ -6,7 +6,7 @@ import { inConsoleTerms } from '../../foundation/console-terms.ts'
 import { displayName, importRecords, PREVIEW, report } from './actions.ts'
 import { readableText } from './readable-text.ts'
 import { recordTexts } from './texts.ts'
-import { sendGuarded } from '../../components/guard.ts'
+import { requirePreview, sendGuarded } from '../../components/guard.ts'
 import { describeRisks } from '../../components/risks.ts'
 import { WarningList } from '../../components/warning-list.tsx'
 
@@ -24,7 +24,10 @@ export function ImportRecordsDialog({ onClose, refetch }: Props) {
   const [previewed, setPreviewed] = useState<{ input: object; result: RecordImportResponse }>()
   const preview = previewed?.input === input ? previewed.result : undefined
   const save = async (): Promise<unknown> => {
-    const result = await importRecords({ ...input, ...PREVIEW })
+    const result = await requirePreview(
+      () => importRecords({ ...input, ...PREVIEW }),
+      texts.importTitle,
+    )
     setPreviewed({ input, result })
     if (preview === undefined) return KEEP_OPEN
     if (fingerprintOf(result) !== fingerprintOf(preview)) throw new Error(texts.previewOutdated)

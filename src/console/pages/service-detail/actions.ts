@@ -31,8 +31,8 @@ import { describeOverride } from './override-note.tsx'
 import { instanceOwners, withOwnerWarning } from './owners.tsx'
 import type { WeightDraft } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
-import { confirmAndSend, sendGuarded } from '../../components/guard.ts'
-import { previewRisks, riskQuestion, type RiskPreview } from '../../components/risks.ts'
+import { confirmAndSend, ifRisky, sendGuarded } from '../../components/guard.ts'
+import type { AskPreview } from '../../components/preview.ts'
 import { previewChange, previewEdit } from './preview-change.ts'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
@@ -48,7 +48,7 @@ export async function confirmAndClearOverride(
   const text = removeOverrideText(lines.join('; '))
   const params = instanceParamsOf(serviceId, instance)
   const request = confirmAndSend(
-    await previewEdit(serviceId, instance, { reset: true }),
+    previewEdit(serviceId, instance, { reset: true }),
     (guard) => callRoute('DELETE /instance/override', { ...params, ...guard }),
     { title, text, confirmText },
   )
@@ -95,7 +95,7 @@ export class InstanceActions {
 
   async drain(instance: InstanceJson): Promise<void> {
     const texts = serviceTexts()
-    const preview = await previewEdit(this.#serviceId, instance, { enabled: false })
+    const preview = previewEdit(this.#serviceId, instance, { enabled: false })
     const request = this.#confirmAndAct(instance, 'drain', preview, texts.drain)
     if (!(await this.#run(request))) return
     const { changed } = await request
@@ -132,7 +132,7 @@ export class InstanceActions {
     ]
     const title = texts.returnTitle(address)
     const text = reasons.filter(Boolean).join(' ')
-    const preview = await previewEdit(this.#serviceId, instance, { enabled: true, undrain: true })
+    const preview = previewEdit(this.#serviceId, instance, { enabled: true, undrain: true })
     const request = confirmAndSend(
       preview,
       (guard) => sendReturn(this.#serviceId, instance, guard),
@@ -143,7 +143,7 @@ export class InstanceActions {
 
   async #undrain(instance: InstanceJson, { isUndo = false } = {}): Promise<void> {
     const texts = serviceTexts()
-    const preview = await previewEdit(this.#serviceId, instance, { undrain: true })
+    const preview = previewEdit(this.#serviceId, instance, { undrain: true })
     const request = this.#confirmAndAct(instance, 'undrain', preview, texts.returnToService)
     if (!(await this.#run(request))) return
     const { otherDrains = [] } = await request
@@ -168,7 +168,7 @@ export class InstanceActions {
 
   async setEnabled(instance: InstanceJson, enabled: boolean): Promise<void> {
     const texts = serviceTexts()
-    const preview = await previewEdit(this.#serviceId, instance, { enabled })
+    const preview = previewEdit(this.#serviceId, instance, { enabled })
     const confirmText = enabled ? texts.returnToService : texts.takeOffline
     const request = this.#confirmAndAct(instance, enabled ? 'on' : 'off', preview, confirmText)
     if (!(await this.#run(request))) return
@@ -191,11 +191,10 @@ export class InstanceActions {
     const { removeTitle, removeEphemeral, removePersistent } = detailTexts()
     const address = formatInstanceEndpoint(instance)
     const params = instanceParamsOf(this.#serviceId, instance)
-    const preview = await previewRisks(callRoute('DELETE /instance', { ...params, dryRun: true }))
     const effect = instance.isEphemeral ? removeEphemeral : removePersistent
     const text = withOwnerWarning(effect, instanceOwners(instance))
     const removal = confirmAndSend(
-      preview,
+      () => callRoute('DELETE /instance', { ...params, dryRun: true }),
       (guard) => sendRemoval(this.#serviceId, instance, guard),
       { title: removeTitle(address), text, confirmText: texts.remove },
     )
@@ -244,12 +243,12 @@ export class InstanceActions {
   ): Promise<boolean> {
     const texts = serviceTexts()
     const edits = weights.map(({ from: _from, to, ...target }) => ({ ...target, weight: to }))
-    const preview = await previewChange({ ...this.#serviceId }, edits)
+    const preview = previewChange({ ...this.#serviceId }, edits)
     const body = { ...this.#serviceId, weights }
     const sending = confirmAndSend(
       preview,
       (guard) => sendJson('PUT /service/weights', body, guard),
-      riskQuestion(preview, texts.saveWeights),
+      ifRisky(texts.saveWeights),
     )
     // Apply the response at once. If the old weight flashed back, the input would lose its
     // selection.
@@ -274,13 +273,13 @@ export class InstanceActions {
   #confirmAndAct(
     instance: InstanceJson,
     action: InstanceAction,
-    preview: RiskPreview,
+    preview: AskPreview,
     confirmText: string,
   ): Promise<ActionResult> {
     return confirmAndSend(
       preview,
       (guard) => sendInstanceAction(this.#serviceId, instance, action, guard),
-      riskQuestion(preview, confirmText),
+      ifRisky(confirmText),
     )
   }
 }

@@ -4,7 +4,6 @@ import { SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { callRoute } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { Button } from '../../components/button.tsx'
-import { userErrorMessage } from '../../components/error-toast.ts'
 import { FormDialog } from '../../components/form-dialog.tsx'
 import { useEdit } from '../../components/use-edit.ts'
 import { toast } from '../../foundation/toast.tsx'
@@ -13,8 +12,7 @@ import type { ServiceTabProps } from './instance-params.ts'
 import { policyOwners } from './owners.tsx'
 import { routingTexts } from './routing-texts.ts'
 import { sendGuarded } from '../../components/guard.ts'
-import { describeRisks, useRiskPreview } from '../../components/risks.ts'
-import { WarningList } from '../../components/warning-list.tsx'
+import { useFormPreview } from '../../components/preview.ts'
 import { previewChange } from './preview-change.ts'
 
 type Action = 'promote' | 'rollback' | 'finish'
@@ -90,11 +88,14 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
     fieldsOf,
     labels: { split: routingTexts().split },
   })
-  const preview = useRiskPreview(() => previewChange({ ...serviceId, decision: action, selector }))
+  const preview = useFormPreview(previewChange({ ...serviceId, decision: action, selector }))
   const send = async (from: ServiceResponse): Promise<void> => {
     const expected = JSON.stringify(fieldsOf(from))
     const params = { ...serviceId, decision: action, selector, expected }
-    await sendGuarded((guard) => callRoute('PUT /service/canary', { ...params, ...guard }), preview)
+    await sendGuarded(
+      (guard) => callRoute('PUT /service/canary', { ...params, ...guard }),
+      preview.report,
+    )
     refetch()
     toast(texts.done[action])
   }
@@ -106,7 +107,7 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       name="canary"
       title={texts.titles[action](selector)}
       confirmText={texts[action]}
-      isReady={preview !== undefined && preview.conflict === undefined}
+      preview={preview}
       // The server computes the new split, so the action stands in for the edited value.
       save={() => edit.save({ split: action }, (_, from) => send(from))}
       onClose={onClose}
@@ -114,12 +115,6 @@ function CanaryDialog(props: ServiceTabProps & Decision & { onClose: () => void 
       <p>{texts.effects[action]}</p>
       {action !== 'finish' && (
         <p class="quiet">{texts.healthy(own.length, service.well - own.length)}</p>
-      )}
-      <WarningList warnings={describeRisks(preview)} />
-      {preview?.conflict && (
-        <p class="note bad" role="alert">
-          {userErrorMessage(preview.conflict)}
-        </p>
       )}
       {owners.length > 0 && <p class="note warn">{texts.owned(owners.join(', '))}</p>}
     </FormDialog>

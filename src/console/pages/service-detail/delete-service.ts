@@ -7,7 +7,6 @@ import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import type { ServiceIdParams } from './instance-params.ts'
 import { withOwnerWarning } from './owners.tsx'
-import { previewRisks } from '../../components/risks.ts'
 
 /**
  * Deletes a service and its persistent instances after confirmation, and returns to the service
@@ -30,14 +29,19 @@ export async function confirmAndDeleteService(
   const title = texts.deleteTitle(serviceName)
   const send = (options: ApiParams): Promise<ServiceDeletionResponse> =>
     callRoute('DELETE /service', { ...serviceId, ...options })
-  const preview = await previewRisks(send({ dryRun: true }))
-  const hasCallers = preview.risks?.some(
-    ({ kind }) => kind === 'name_in_use' || kind === 'has_subscribers',
-  )
   const callersTab = linkTo(['services', groupName, serviceName, 'clients'])
-  const link = hasCallers ? ([texts.showCallers, callersTab] as const) : undefined
-  const question = { title, text, link, confirmText: texts.delete }
-  if (!(await toastOnError(confirmAndSend(preview, send, question)))) return
+  const deletion = confirmAndSend(
+    () => send({ dryRun: true }),
+    send,
+    (preview) => {
+      const hasCallers = preview?.risks?.some(
+        ({ kind }) => kind === 'name_in_use' || kind === 'has_subscribers',
+      )
+      const link = hasCallers ? ([texts.showCallers, callersTab] as const) : undefined
+      return { title, text, link, confirmText: texts.delete }
+    },
+  )
+  if (!(await toastOnError(deletion))) return
   toast(texts.serviceDeleted(serviceName))
   navigate(['services'])
 }

@@ -46,7 +46,7 @@ async function save(
     ? previewEdit(serviceId, instance, { metadata: to, replaceMetadata: true })
     : previewChange({ ...serviceId, metadata: JSON.stringify(to) })
   const body = { ...serviceId, ...at, from, to }
-  await confirmAndSend(await preview, (guard) => sendJson('PUT /service/metadata', body, guard))
+  await confirmAndSend(preview, (guard) => sendJson('PUT /service/metadata', body, guard))
   refetch()
 }
 

@@ -2,6 +2,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { NAME_PREFIX, ROUTE_KEY, SPLIT_KEY } from '../../../core/registry/routing.ts'
 import { ApiRequestError } from '../../api/client.ts'
 import { useQuery } from '../../api/use-query.ts'
+import { PreviewFailure, PreviewPending } from '../../components/preview-notes.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { SelectField } from './form-fields.tsx'
 import { affectsService, type ServiceTabProps } from './instance-params.ts'
@@ -174,17 +175,20 @@ function Preview({ serviceId, service, form }: ServiceTabProps & { form: Routing
     const timer = setTimeout(() => setMetadata(typed), DEBOUNCE_MS)
     return () => clearTimeout(timer)
   }, [typed])
-  const { value, refusal, isEarlier } = useQuery(
+  const { value, refusal, isEarlier, refetch } = useQuery(
     'GET /service/routing',
     { ...serviceId, metadata, limit: PREVIEW_MAX },
     affectsService(serviceId),
   )
+  const isInvalid = refusal?.status === 400
   return (
     <section class="field-group share-preview" aria-busy={isEarlier || metadata !== typed}>
       <h3>{routingTexts().preview}</h3>
       <div role="status">
-        {refusal && <p class="note bad">{describeServerError(withFieldName(refusal))}</p>}
+        {isInvalid && <p class="note bad">{describeServerError(withFieldName(refusal))}</p>}
       </div>
+      {refusal && !isInvalid && <PreviewFailure error={refusal} retry={refetch} />}
+      {!value && !refusal && <PreviewPending />}
       {value && !refusal && <ShareTable service={service} routing={value} />}
     </section>
   )

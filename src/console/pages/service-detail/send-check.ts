@@ -2,7 +2,6 @@ import type { CheckUpdateResponse } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
 import type { ConfirmOptions } from '../../components/confirm-dialog.tsx'
 import { confirmAndSend, withTrial } from '../../components/guard.ts'
-import { previewRisks } from '../../components/risks.ts'
 import type { Check } from './check-form.ts'
 
 /**
@@ -16,7 +15,6 @@ export async function sendCheck(
 ): Promise<CheckUpdateResponse> {
   const route = check === null ? 'DELETE /service/check' : 'PUT /service/check'
   const form = check === null ? params : { ...params, check: JSON.stringify(check) }
-  const preview = await previewRisks(callRoute(route, { ...form, dryRun: true }))
   const send = withTrial((guard, signal) => callRoute(route, { ...form, ...guard }, { signal }))
-  return confirmAndSend(preview, send, question)
+  return confirmAndSend(() => callRoute(route, { ...form, dryRun: true }), send, question)
 }

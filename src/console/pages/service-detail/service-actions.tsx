@@ -44,9 +44,7 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
     const pairs = [...filledPairs(rows), ...(isStandby ? [[STANDBY_KEY, 'true'] as const] : [])]
     const metadata = Object.fromEntries(pairs)
     const edit = { ip, port, cluster: clusterName, weight: Number(values['weight']), metadata }
-    const preview = await previewChange({ ...serviceId }, [
-      { ...edit, register: true, pending: true },
-    ])
+    const preview = previewChange({ ...serviceId }, [{ ...edit, register: true, pending: true }])
     const params = {
       ...serviceId,
       ip,

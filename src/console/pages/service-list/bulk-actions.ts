@@ -1,8 +1,9 @@
+import type { GuardJson } from '../../../api/risks.ts'
 import type { InstanceJson, ServiceSummaryJson } from '../../../api/services.ts'
 import { callRoute, type ApiParams } from '../../api/client.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
-import { confirmPreview, runGuardedJob } from '../../components/guard.ts'
+import { confirmPreview, ifRisky, runGuardedJob } from '../../components/guard.ts'
 import { toast, toastFailure } from '../../foundation/toast.tsx'
 import {
   INVERSE_ACTION,
@@ -16,7 +17,7 @@ import { askToEndOthers, type RemainingDrains } from '../hosts/other-drains.ts'
 import { ruleTexts } from '../hosts/rule-texts.ts'
 
 import { bulkTexts } from './texts.ts'
-import { mergeReports, riskQuestion, type RiskPreview } from '../../components/risks.ts'
+import { mergeReports } from '../../components/risks.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
 
 /** `undrain` ends the drains. If there are none, it brings the offline instances online. */
@@ -34,15 +35,17 @@ export async function applyBulkAction(
 ): Promise<void> {
   // Capture the namespace, because the user may switch while the requests run.
   const nsId = namespaceId.value
-  const preview = action === 'undrain' ? {} : await previewWithdrawal(nsId, rows)
-  const question = riskQuestion(preview, bulkTexts().actions[action])
-  if (!(await toastOnError(confirmPreview(preview, question)))) return
+  const confirmation =
+    action === 'undrain'
+      ? Promise.resolve({})
+      : confirmPreview(() => previewWithdrawal(nsId, rows), ifRisky(bulkTexts().actions[action]))
+  if (!(await toastOnError(confirmation))) return
   let targets: readonly Target[] = []
   const lookup = Promise.all(rows.map((row) => targetsOf(nsId, row)))
   if (!(await toastOnError(lookup.then((lists) => (targets = lists.flat()))))) return
   const select = (step: InstanceAction): readonly Target[] =>
     targets.filter(({ instance }) => isActionApplicable(instance, step))
-  if (action !== 'undrain') return run(select(action), action, { confirmed: preview })
+  if (action !== 'undrain') return run(select(action), action, { confirmed: await confirmation })
   const step = select(action).length > 0 ? action : 'on'
   const { length } = targets.filter(
     ({ instance }) => instance.isHostDrained ?? (step !== 'on' && isDisabled(instance)),
@@ -54,11 +57,11 @@ export async function applyBulkAction(
 async function previewWithdrawal(
   nsId: string,
   rows: readonly ServiceSummaryJson[],
-): Promise<RiskPreview> {
+): Promise<GuardJson> {
   const previews = rows.map(({ group, name }) =>
     previewChange({ namespaceId: nsId, groupName: group, serviceName: name, all: true }),
   )
-  return mergeReports(await Promise.all(previews))
+  return mergeReports(await Promise.all(previews.map((ask) => ask())))
 }
 
 async function targetsOf(
@@ -71,7 +74,7 @@ async function targetsOf(
 }
 
 interface RunOptions {
-  readonly confirmed?: RiskPreview
+  readonly confirmed?: GuardJson
   readonly note?: string
   /** An undo does not offer to end the drains of other owners. */
   readonly isUndo?: boolean

@@ -22,7 +22,7 @@ import { rejectInvalidField } from '../service-detail/check-validation.ts'
 import type { ServiceIdParams } from '../service-detail/instance-params.ts'
 import { PasswordWarning } from '../service-detail/password-warning.tsx'
 import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
-import { confirmAndSend } from '../../components/guard.ts'
+import { confirmPreview, sendGuarded } from '../../components/guard.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
@@ -59,8 +59,10 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       check: check.type === 'tcp' ? 'null' : JSON.stringify(check),
       addresses: instances.map(({ ip, port }) => formatAddress(ip, port)).join(),
     }
-    await confirmAndSend(edits.length > 0 ? await previewChange(id, edits) : {}, (guard) =>
-      callRoute('PUT /service/policy', { ...params, ...guard }),
+    const confirmed = edits.length > 0 ? await confirmPreview(previewChange(id, edits)) : {}
+    await sendGuarded(
+      (guard) => callRoute('PUT /service/policy', { ...params, ...guard }),
+      confirmed,
     )
     navigate(['services', id.groupName, id.serviceName, ...(isDatabase ? ['checks'] : [])])
   }

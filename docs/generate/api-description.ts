@@ -14,20 +14,19 @@ const PREFIX = '/cairn/v1'
 
 /** Returns the content of `api-description.json`. */
 export function renderApiDescription(): string {
-  const { ApiResponses, ApiBodies, ...types } = readTypes()
-  const responses = ApiResponses?.properties ?? {}
-  const bodies = ApiBodies?.properties ?? {}
+  const { ApiRoutes, ...types } = readTypes()
+  const routes = ApiRoutes?.properties ?? {}
   const descriptions = readDescriptions()
   const documented = new Set(descriptions.map(([route]) => route.replace(PREFIX, '')))
-  const missing = Object.keys({ ...responses, ...bodies }).find((key) => !documented.has(key))
+  const missing = Object.keys(routes).find((key) => !documented.has(key))
   if (missing !== undefined)
     throw new Error(`${missing} has no section in ${fileURLToPath(REFERENCE)}`)
   const operations = descriptions.map(([route, description]) => {
-    const key = route.replace(PREFIX, '')
-    const [response, body] = [responses[key], bodies[key]].map((type) => type && toOpenApi(type))
-    return [route, { description, body, response }] as const
+    const row = asDefinition(routes[route.replace(PREFIX, '')]).properties ?? {}
+    const [response, body] = [row['response'], row['body']].map((type) => type && toOpenApi(type))
+    return [route, { description, ...describeInputs(row, types), body, response }] as const
   })
-  const schemas = Object.entries(types).map(([name, type]) => [name, toOpenApi(type)] as const)
+  const schemas = [...collectSchemas(operations, types)]
   return `${format({
     comment: 'Written by `npm run generate` from src/api and docs/reference/cairn-api.md.',
     operations: Object.fromEntries(operations),
@@ -35,14 +34,51 @@ export function renderApiDescription(): string {
   })}\n`
 }
 
-/** Returns the JSON Schemas of the route tables and of every exported type that they refer to. */
+/** Returns the named schemas that `value` refers to, directly or through other schemas. */
+function collectSchemas(value: unknown, types: Readonly<Record<string, Definition>>, found: Map<string, Schema> = new Map()): ReadonlyMap<string, Schema> {
+  for (const [, name = ''] of JSON.stringify(value).matchAll(/"#\/components\/schemas\/([^"]+)"/g)) {
+    if (found.has(name)) continue
+    found.set(name, toOpenApi(asDefinition(types[name])))
+    collectSchemas(found.get(name), types, found)
+  }
+  return found
+}
+
+function asDefinition(type: Definition | boolean | undefined): Definition {
+  return typeof type === 'object' ? type : {}
+}
+
+/** Returns the parameters, the headers and the parts of a row of `ApiRoutes`. */
+function describeInputs(
+  row: NonNullable<Definition['properties']>,
+  types: Readonly<Record<string, Definition>>,
+): Schema {
+  const resolve = (type: Definition | boolean | undefined): Definition => {
+    const { $ref, ...own } = asDefinition(type)
+    return { ...types[$ref?.replace('#/definitions/', '') ?? ''], ...own }
+  }
+  const listNames = (type: Definition | boolean | undefined): unknown => {
+    const { const: only, enum: names } = asDefinition(type)
+    return only === undefined ? names : [only]
+  }
+  const { properties = {}, required } = resolve(row['params'])
+  const params = Object.entries(properties).map(([name, type]) => [name, toOpenApi(resolve(type))])
+  return {
+    params: row['params'] && Object.fromEntries(params),
+    required,
+    headers: listNames(row['headers']),
+    parts: listNames(row['parts']),
+  }
+}
+
+/** Returns the JSON Schemas of the route table and of every exported type that they refer to. */
 function readTypes(): Readonly<Record<string, Definition>> {
   const { definitions = {} } = createGenerator({
     path: ROUTES,
     skipTypeCheck: true,
     // Later releases add fields, which must not break a generated client.
     additionalProperties: true,
-  }).createSchema(['ApiResponses', 'ApiBodies'])
+  }).createSchema('ApiRoutes')
   return definitions as Record<string, Definition>
 }
 
@@ -117,7 +153,7 @@ function annotate(schema: Schema, keywords: object): Schema {
 /** Formats JSON with a line for each field of a schema, so that Git can merge changes. */
 function format(value: unknown, indent = '', isExpanded = false): string {
   const line = JSON.stringify(value)
-  const isNested = /"(?:properties|response)":/.test(line)
+  const isNested = /"(?:params|properties|response)":/.test(line)
   if (typeof value !== 'object' || value === null || !(isExpanded || isNested)) return line
   const inner = `${indent}  `
   const isList = Array.isArray(value)
@@ -125,7 +161,7 @@ function format(value: unknown, indent = '', isExpanded = false): string {
     .filter(([, item]) => item !== undefined)
     .map(([key, item]) => {
       const label = isList ? '' : `${JSON.stringify(key)}: `
-      return inner + label + format(item, inner, key === 'properties')
+      return inner + label + format(item, inner, key === 'properties' || key === 'params')
     })
   return `${isList ? '[' : '{'}\n${entries.join(',\n')}\n${indent}${isList ? ']' : '}'}`
 }

@@ -1,12 +1,24 @@
 import type { Me, SsoStartResponse } from './administration.ts'
+import type { PartOfRoutes } from './routes.ts'
 
-/** The JSON response of each sign-in route. These routes are at the root, not below `/cairn/v1`. */
-export interface SignInResponses {
-  'POST /login': Me & { readonly session?: SessionResponse }
-  'PUT /login': SessionResponse
-  'DELETE /login': unknown
-  'POST /login/sso': SsoStartResponse
+/** The sign-in routes, in the form of `ApiRoutes`. They are at the root, not below `/cairn/v1`. */
+export interface SignInRoutes {
+  'POST /login': {
+    params: {
+      username?: string
+      password?: string
+      session?: 'console'
+      ticket?: string
+      query?: string
+    }
+    response: Me & { readonly session?: SessionResponse }
+  }
+  'PUT /login': { response: SessionResponse }
+  'DELETE /login': { response: unknown }
+  'POST /login/sso': { params: { returnTo?: string }; response: SsoStartResponse }
 }
+
+export type SignInResponses = PartOfRoutes<SignInRoutes, 'response'>
 
 /** The part of a login or renewal response that describes the session. */
 export interface SessionResponse {

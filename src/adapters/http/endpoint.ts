@@ -69,8 +69,8 @@ export interface AnyEndpoint {
   readonly delaysDenial?: boolean
   readonly admit?: ((bytes: number) => void) | undefined
   /**
-   * The functions that parse this route's requests. The OpenAPI generator runs them to find out
-   * which parameters the route accepts.
+   * The functions that parse this route's requests. A test runs them, and compares what they read
+   * with the declared parameters.
    */
   readonly readers: readonly ((request: ApiRequest) => unknown)[]
   /** Content types of the files that the route may return. */
@@ -169,7 +169,7 @@ export function mapMaybePromise<Outcome, Reply extends HttpReply>(
 
 /**
  * The path and headers of a request, for handlers of routes without parameters. Parameters are
- * hidden because the OpenAPI document would omit any that are read outside an endpoint's `parse`
+ * hidden because no test would notice those that are read outside an endpoint's `parse`
  * function.
  */
 export type RequestHead = Pick<ApiRequest, 'path' | 'header'>

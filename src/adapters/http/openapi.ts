@@ -1,9 +1,6 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { ParamName } from '../../core/nacos/param-names.ts'
-import { PARAM_LENGTH_MAX } from '../../core/nacos/param-names.ts'
+import { PARAM_LENGTH_MAX, paramNameOf } from '../../core/nacos/param-names.ts'
 import { endpoint, type AnyEndpoint } from './endpoint.ts'
 import type { ErrorFormatName } from './errors.ts'
-import { discoverInputs, type EndpointInputs } from './param-introspection.ts'
 import { rawJsonReply } from './messages/send.ts'
 import { open } from './auth-actions.ts'
 
@@ -47,12 +44,9 @@ const jsonContent = (schema: Schema): Schema => ({ 'application/json': { schema 
 export interface DescribedRoute {
   readonly method: string
   readonly path: string
-  readonly endpoint: Pick<AnyEndpoint, 'readers' | 'files' | 'isBare'>
+  readonly endpoint: Pick<AnyEndpoint, 'files' | 'isBare'>
   readonly style: ErrorFormatName
 }
-
-/** Number of routes described per event-loop iteration. A batch takes a few milliseconds. */
-const ROUTES_PER_TICK = 5
 
 /** Returns the endpoint that serves the OpenAPI document, for tools such as client generators. */
 export function openapiEndpoint(routes: () => Iterable<DescribedRoute>): AnyEndpoint {
@@ -67,15 +61,35 @@ export function openapiEndpoint(routes: () => Iterable<DescribedRoute>): AnyEndp
 
 type Schema = Readonly<Record<string, unknown>>
 
+/** What a route reads from a request. */
+interface Inputs {
+  /** The schemas of the parameters. */
+  readonly params?: Readonly<Record<string, Schema>>
+  readonly required?: readonly string[]
+  readonly headers?: readonly string[]
+  /** The parts of a multipart form. */
+  readonly parts?: readonly string[]
+  /** Present if the route reads JSON instead of a form. */
+  readonly body?: Schema
+}
+
 /** The generated part of an operation of Cairn's own API. A download has no `response`. */
-type Details = { readonly description: string; readonly body?: Schema; readonly response?: Schema }
+interface Details extends Inputs {
+  readonly description: string
+  readonly response?: Schema
+}
+
+/** A row of `listed-inputs.json`, which has the routes outside `/cairn/v1`. */
+interface ListedInputs extends Omit<Inputs, 'params'> {
+  readonly params?: readonly string[]
+}
 
 const INTEGER: Schema = { type: 'integer' }
 const NUMBER: Schema = { type: 'number' }
 const BOOLEAN: Schema = { type: 'boolean' }
 
-/** OpenAPI types of request parameters. Others are flags of `booleanParam`, or strings. */
-const TYPES: Partial<Readonly<Record<ParamName, Schema>>> = {
+/** The types of the parameters in `listed-inputs.json`. The others are strings. */
+const TYPES: Readonly<Record<string, Schema>> = {
   port: INTEGER,
   weight: NUMBER,
   enabled: BOOLEAN,
@@ -103,12 +117,9 @@ const TYPES: Partial<Readonly<Record<ParamName, Schema>>> = {
   checkNamespaceIdExist: BOOLEAN,
   quota: INTEGER,
   maxSize: INTEGER,
-  number: INTEGER,
-  skip: INTEGER,
-  limit: INTEGER,
-  minutes: INTEGER,
-  reverse: BOOLEAN,
-  days: INTEGER,
+  cairnImport: BOOLEAN,
+  force: BOOLEAN,
+  promoteDetails: BOOLEAN,
 }
 
 const RESULT = { $ref: '#/components/schemas/Result' }
@@ -137,15 +148,16 @@ const COMPONENTS = {
 /** Builds the document in OpenAPI 3.0, the version that client generators support best. */
 async function describeApi(routes: Iterable<DescribedRoute>): Promise<Schema> {
   const { default: own } = await import('./api-description.json', { with: { type: 'json' } })
-  const details: Readonly<Record<string, Details>> = own.operations
+  const { default: others } = await import('./listed-inputs.json', { with: { type: 'json' } })
+  const allDetails: Readonly<Record<string, Details>> = own.operations
+  const listed: Readonly<Record<string, ListedInputs>> = others
   const paths: Record<string, Record<string, Schema>> = {}
-  let count = 0
   for (const route of routes) {
-    if (++count % ROUTES_PER_TICK === 0) await nextTurn()
     const path = toPathTemplate(route.path)
     const operations = (paths[path] ??= {})
-    const { method } = route
-    operations[method.toLowerCase()] = describeOperation(route, path, details[`${method} ${path}`])
+    const details = allDetails[`${route.method} ${path}`]
+    const inputs = details ?? withTypes(listed[`${route.method} ${route.path}`])
+    operations[route.method.toLowerCase()] = describeOperation(route, path, inputs, details)
   }
   return {
     openapi: '3.0.3',
@@ -165,46 +177,49 @@ function toPathTemplate(path: string): string {
   return path.replaceAll(/([^/]+)\/:name/g, '$1/{$1}')
 }
 
-function describeOperation(route: DescribedRoute, path: string, details?: Details): Schema {
+function describeOperation(route: DescribedRoute, path: string, inputs: Inputs, details?: Details): Schema {
   const { method, endpoint, style } = route
-  const inputs = discoverInputs(endpoint)
   const pathParams = [...path.matchAll(/\{([^}]+)\}/g)].map(([, name]) => {
     return { name, in: 'path', required: true, schema: { type: 'string' } }
   })
-  const headers = [...inputs.headers].map((name) => {
+  const headers = (inputs.headers ?? []).map((name) => {
     return { name, in: 'header', schema: { type: 'string' } }
   })
-  const hasForm = method !== 'GET' && method !== 'DELETE' && !inputs.isJson
-  const query = hasForm ? [] : [...inputs.params].map((name) => queryParameter(name, inputs))
+  const hasForm = method !== 'GET' && method !== 'DELETE' && inputs.body === undefined
+  const query = hasForm ? [] : listParams(inputs).map(([name, schema]) => {
+return { name, in: 'query', required: inputs.required?.includes(name) === true, schema } })
   return {
     operationId: toOperationId(method, path),
     description: details?.description,
     tags: [path.split('/')[1]],
     parameters: [...pathParams, ...query, ...headers],
-    ...bodyOf(inputs, hasForm, details?.body),
+    ...bodyOf(inputs, hasForm),
     responses: responsesOf(style, endpoint, unwrappedContentTypes(method, path, details)),
   }
 }
 
-function queryParameter(name: ParamName, inputs: EndpointInputs): Schema {
-  return { name, in: 'query', required: inputs.required.has(name), schema: schemaOf(name, inputs) }
+function withTypes({ params = [], ...inputs }: ListedInputs = {}): Inputs {
+  const schemas = params.map((name) => [name, TYPES[name] ?? { type: 'string' }] as const)
+  return { ...inputs, params: Object.fromEntries(schemas) }
 }
 
-function schemaOf(name: ParamName, { flags }: EndpointInputs): Schema {
-  const schema = flags.has(name) ? BOOLEAN : TYPES[name]
-  if (schema !== undefined) return schema
-  const max = PARAM_LENGTH_MAX[name]
-  return { type: 'string', ...(Number.isFinite(max) ? { maxLength: max } : {}) }
+/** Lists the parameters with their schemas, to which it adds the limits of texts. */
+function listParams({ params = {} }: Inputs): readonly (readonly [string, Schema])[] {
+  return Object.entries(params).map(([text, schema]) => {
+    const name = paramNameOf(text)
+    const maxLength = name && schema['type'] === 'string' ? PARAM_LENGTH_MAX[name] : Infinity
+    return [text, Number.isFinite(maxLength) ? { ...schema, maxLength } : schema]
+  })
 }
 
-function bodyOf(inputs: EndpointInputs, hasForm: boolean, body: Schema = {}): Schema {
-  if (inputs.isJson) return { requestBody: { content: jsonContent(body) } }
-  if (!hasForm || inputs.params.size + inputs.parts.size === 0) return {}
-  const fields = [...inputs.params].map((name) => [name, schemaOf(name, inputs)] as const)
-  const files = [...inputs.parts].map((name) => {
+function bodyOf(inputs: Inputs, hasForm: boolean): Schema {
+  const { body, parts = [], required = [] } = inputs
+  if (body !== undefined) return { requestBody: { content: jsonContent(body) } }
+  const fields = listParams(inputs)
+  if (!hasForm || fields.length + parts.length === 0) return {}
+  const files = parts.map((name) => {
     return [name, { type: 'string', ...(name === 'file' ? { format: 'binary' } : {}) }] as const
   })
-  const required = [...inputs.required]
   const schema = {
     type: 'object',
     properties: Object.fromEntries([...fields, ...files]),

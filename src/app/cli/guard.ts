@@ -3,7 +3,6 @@
  * sends what the user has accepted, shows the server's verdict, and asks on a terminal.
  */
 import type { GuardJson } from '../../api/risks.ts'
-import type { Form } from '../remote/api-client.ts'
 import { ChangeError } from '../remote/change-error.ts'
 import { confirm, countOf } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
@@ -24,6 +23,7 @@ import {
   describeTimeout,
   describeUnchecked,
 } from './trial-text.ts'
+import type { GuardParams } from '../../api/sent-params.ts'
 
 /** With more names, the answer Yes accepts everything, because a URL could not hold them. */
 const ANSWERED_NAMES_MAX = 50
@@ -70,7 +70,7 @@ export class Guard {
 
   /** Sends a change with the guard's parameters. Throws unless the server has made it. */
   async send<Response extends GuardJson>(
-    request: (guard: Form) => Promise<Response>,
+    request: (guard: GuardParams) => Promise<Response>,
   ): Promise<Response> {
     for (;;) {
       try {
@@ -89,9 +89,9 @@ export class Guard {
 
   /** Sends a dry run. Throws if the change would be refused, and the user cannot accept that. */
   async preview<Response extends GuardJson>(
-    request: (guard: Form) => Promise<Response>,
+    request: (guard: GuardParams & { readonly dryRun: true }) => Promise<Response>,
   ): Promise<Response> {
-    const response = await this.#call((guard) => request({ ...guard, dryRun: 'true' }))
+    const response = await this.#call((guard) => request({ ...guard, dryRun: true }))
     this.#review(response)
     return response
   }
@@ -122,11 +122,11 @@ export class Guard {
     }
   }
 
-  #call<Response>(request: (guard: Form) => Promise<Response>): Promise<Response> {
+  #call<Response>(request: (guard: GuardParams) => Promise<Response>): Promise<Response> {
     const form = {
       ...(this.#accepted.size > 0 && { accept: [...this.#accepted].join(',') }),
-      ...(this.#acceptsAll && { acceptAll: 'true' }),
-      ...(isOn(this.#flags, 'safe') && { safe: 'true' }),
+      ...(this.#acceptsAll && { acceptAll: true }),
+      ...(isOn(this.#flags, 'safe') && { safe: true }),
     }
     return request(form)
   }

@@ -6,11 +6,12 @@ import type { BlindSpotsJson, CallersResponse, ObservationJson } from '../../api
 import { listNames } from '../../core/problems/list-names.ts'
 import { parseDuration } from '../../kernel/duration.ts'
 import { CairnError, hasCode, invalid } from '../../kernel/errors.ts'
-import { callRoute, type Form } from '../remote/api-client.ts'
+import { callRoute } from '../remote/api-client.ts'
 import { countOf, warn } from './changes.ts'
 import type { ClientCommandContext } from './command-types.ts'
 import type { FlagValues } from './flags.ts'
 import { humanize } from './terminal.ts'
+import type { ServiceParams } from '../../api/sent-params.ts'
 
 /** Lists why lookups after the time `after`, in Unix ms, may be missing. */
 export function listUnknowns(observation: ObservationJson, after = 0): readonly string[] {
@@ -39,14 +40,12 @@ export function describeLastLookup(at: string | null, { since }: ObservationJson
 /** Fetches the facts for `show`. Returns undefined from an old or overloaded server. */
 export async function fetchLookups(
   url: string,
-  route: 'GET /service/callers' | 'GET /record/callers',
-  form: Form,
+  subject: ServiceParams | { readonly name: string },
 ): Promise<Pick<CallersResponse, 'lastAskedAt' | 'clientCount' | 'observation'> | undefined> {
   try {
-    const { lastAskedAt, clientCount, observation } = await callRoute(url, route, {
-      ...form,
-      limit: '0',
-    })
+    const { lastAskedAt, clientCount, observation } = await ('serviceName' in subject
+      ? callRoute(url, 'GET /service/callers', { ...subject, limit: 0 })
+      : callRoute(url, 'GET /record/callers', { ...subject, limit: 0 }))
     return { lastAskedAt, clientCount, observation }
   } catch (error) {
     if (hasCode(error, 'not_found', 'unavailable')) return undefined
@@ -68,7 +67,7 @@ export function summarizeLookups(
 
 /** Applies `--not-asked-for` to the pages of a list. */
 export class NotAskedFilter {
-  readonly form: Form
+  readonly form: { readonly notAskedFor?: string }
   readonly #ms: number | undefined
   readonly #context: ClientCommandContext
   readonly #warned = new Set<string>()

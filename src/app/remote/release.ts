@@ -7,15 +7,17 @@ import type {
 } from '../../api/definitions.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { isObject, parseJson } from '../../kernel/json.ts'
-import { requestOrThrow, type Form } from './api-client.ts'
+import { requestOrThrow } from './api-client.ts'
 import { ChangeError } from './change-error.ts'
 import { readResponse, splitRoute } from './routes.ts'
 import { routeUrl } from './server-url.ts'
+import type { ParamsOf } from '../../api/sent-params.ts'
+import { encodeParams } from '../../kernel/encode-params.ts'
 
 const ROUTE = 'PUT /definitions'
 
 export interface ReleaseCall {
-  readonly query: Form
+  readonly query: ParamsOf<typeof ROUTE>
   readonly body: ReleaseBody
   readonly signal: AbortSignal
   readonly onProgress: (progress: ReleaseProgressJson) => void
@@ -27,7 +29,7 @@ export async function sendRelease(
 ): Promise<ReleaseResponse> {
   const { method, path } = splitRoute(ROUTE)
   const target = routeUrl(url, path)
-  target.search = new URLSearchParams({ ...query, progress: 'true' }).toString()
+  target.search = encodeParams({ ...query, progress: true }).toString()
   const decoder = new TextDecoder()
   let unfinished = ''
   let last: ReleaseEventJson = {}

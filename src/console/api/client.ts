@@ -1,9 +1,17 @@
 import { signal } from '@preact/signals'
 import type { GuardJson } from '../../api/risks.ts'
 import type { ApiBodies } from '../../api/routes.ts'
-import { splitRoute, type AnyRoute, type Responses, type StreamRoute } from './routes.ts'
+import {
+  splitRoute,
+  type AnyRoute,
+  type Params,
+  type Responses,
+  type StreamRoute,
+} from './routes.ts'
 import { sessionSecret } from './session.ts'
 import { decodeErrorValues, REASON_HEADER, VALUES_HEADER } from '../../kernel/error-reasons.ts'
+import type { Exact } from '../../api/sent-params.ts'
+import { encodeParams } from '../../kernel/encode-params.ts'
 
 /** A failed API request, with the HTTP status and the server's error message. */
 export class ApiRequestError extends Error {
@@ -45,9 +53,6 @@ export function onPermissionDenied(check: () => Promise<void>): void {
   checkSession = check
 }
 
-/** Request parameters. Undefined values are omitted. */
-export type ApiParams = Readonly<Record<string, string | number | boolean | undefined>>
-
 /** Returns the URL of a route relative to the page, which may be served at the context path. */
 export function relativeUrl(route: string): string {
   const isAtContextPath = document.querySelector('meta[name="at-context-path"]') !== null
@@ -55,23 +60,29 @@ export function relativeUrl(route: string): string {
 }
 
 /** Builds a URL relative to the page, so that the console works under any proxy path. */
-export function buildApiUrl(route: AnyRoute, params: ApiParams = {}): string {
+export function buildApiUrl(route: AnyRoute, params: object = {}): string {
   const { path } = splitRoute(route)
-  const text = formOf(params).toString()
+  const text = encodeParams(params).toString()
   return text === '' ? path : `${path}?${text}`
 }
 
 /** Returns a URL that carries the session secret, for requests that cannot set a header. */
-export function authorizedUrl(route: StreamRoute, params: ApiParams): string {
+export function authorizedUrl<Route extends StreamRoute, Sent>(
+  route: Route,
+  params: Exact<Sent, Params<Route>>,
+): string {
   return buildApiUrl(route, { ...params, sessionSecret: sessionSecret.value })
 }
 
 type RequestOptions = Pick<Init, 'headers' | 'signal'>
 
 /** Sends a request with form-encoded parameters, and returns the parsed, unvalidated response. */
-export async function callRoute<Route extends Exclude<keyof Responses, keyof ApiBodies>>(
+export async function callRoute<
+  Route extends Exclude<keyof Responses, keyof ApiBodies>,
+  Sent = object,
+>(
   route: Route,
-  params: ApiParams = {},
+  params?: Exact<Sent, Params<Route>>,
   options: RequestOptions = {},
 ): Promise<Responses[Route]> {
   return parseResponse(await sendForm(route, params, options))
@@ -79,20 +90,20 @@ export async function callRoute<Route extends Exclude<keyof Responses, keyof Api
 
 function sendForm(
   route: AnyRoute,
-  params: ApiParams,
+  params: object | undefined,
   options: RequestOptions = {},
 ): Promise<Response> {
   const { method, path } = splitRoute(route)
   // Some proxies drop the body of a DELETE request.
   return method === 'GET' || method === 'DELETE'
     ? call(buildApiUrl(route, params), { ...options, method })
-    : call(path, { ...options, method, body: formOf(params) })
+    : call(path, { ...options, method, body: encodeParams(params) })
 }
 
-export async function sendJson<Route extends keyof ApiBodies>(
+export async function sendJson<Route extends keyof ApiBodies, Sent = object>(
   route: Route,
   value: ApiBodies[Route],
-  query: ApiParams = {},
+  query?: Exact<Sent, Params<Route>>,
 ): Promise<Responses[Route]> {
   const { method } = splitRoute(route)
   const headers = { 'content-type': 'application/json' }
@@ -101,9 +112,9 @@ export async function sendJson<Route extends keyof ApiBodies>(
 }
 
 /** Uploads a file as a multipart form. */
-export async function upload<Route extends Extract<keyof Responses, `POST ${string}`>>(
+export async function upload<Route extends Extract<keyof Responses, `POST ${string}`>, Sent>(
   route: Route,
-  params: ApiParams,
+  params: Exact<Sent, Params<Route>>,
   file: File,
 ): Promise<Responses[Route]> {
   const body = new FormData()
@@ -117,7 +128,10 @@ export async function probeFile(url: string): Promise<void> {
 }
 
 /** Requests a file and saves it as a browser download. */
-export async function download(route: StreamRoute, params: ApiParams): Promise<void> {
+export async function download<Route extends StreamRoute, Sent>(
+  route: Route,
+  params: Exact<Sent, Params<Route>>,
+): Promise<void> {
   const response = await sendForm(route, params)
   const disposition = response.headers.get('content-disposition') ?? ''
   const href = URL.createObjectURL(await response.blob())
@@ -128,14 +142,6 @@ export async function download(route: StreamRoute, params: ApiParams): Promise<v
 
 /** How long a download's object URL stays valid, because the browser may start saving late. */
 const REVOKE_DELAY_MS = 60_000
-
-function formOf(params: ApiParams): URLSearchParams {
-  const form = new URLSearchParams()
-  for (const [name, value] of Object.entries(params)) {
-    if (value !== undefined) form.set(name, String(value))
-  }
-  return form
-}
 
 /** How far the server's clock is ahead of the browser's. */
 let clockOffsetMs = 0

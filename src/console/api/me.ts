@@ -1,7 +1,8 @@
 import { batch, computed, signal } from '@preact/signals'
 import { namespaceId } from '../foundation/router.ts'
 import type { Me } from '../../api/administration.ts'
-import { callRoute, isSignedOut, ApiRequestError, type ApiParams } from './client.ts'
+import { callRoute, isSignedOut, ApiRequestError } from './client.ts'
+import type { Params } from './routes.ts'
 import { isRenewalDue, saveSession, sessionSecret } from './session.ts'
 
 /** The current user, their permissions and server information. Undefined until loaded. */
@@ -64,7 +65,7 @@ export function signIn(username: string, password: string): Promise<void> {
   return startSession({ username, password, session: 'console' })
 }
 
-export async function startSession(form: ApiParams): Promise<void> {
+export async function startSession(form: Params<'POST /login'>): Promise<void> {
   const { session, ...answer } = await callRoute('POST /login', form)
   batch(() => {
     saveSession(session)

@@ -1,5 +1,7 @@
-import type { ApiResponses } from '../../api/routes.ts'
-import type { SignInResponses } from '../../api/sign-in.ts'
+import type { ApiRoutes, PartOfRoutes } from '../../api/routes.ts'
+import type { SignInRoutes } from '../../api/sign-in.ts'
+import type { ParamName } from '../../core/nacos/param-names.ts'
+import type { ParamsIn } from '../../api/sent-params.ts'
 
 export interface NacosNamespace {
   readonly namespace: string
@@ -16,12 +18,26 @@ type NacosWrite =
   | 'POST /nacos/v3/admin/cs/config'
   | `DELETE /nacos/v3/admin/cs/config${'' | '/beta'}`
 
-/** The response of each route that the console can call. */
-export interface Responses extends ApiResponses, SignInResponses, Record<NacosWrite, unknown> {
-  'GET /nacos/v3/admin/core/namespace': { readonly data: NacosNamespace }
+/** Nacos' routes share one list of parameters. */
+type NacosParams = { [Name in ParamName]?: string | number | boolean }
+
+/** The routes that the console can call. */
+interface Routes
+  extends ApiRoutes, SignInRoutes, Record<NacosWrite, { params: NacosParams; response: unknown }> {
+  'GET /nacos/v3/admin/core/namespace': {
+    params: { namespaceId: string }
+    response: { readonly data: NacosNamespace }
+  }
   /** Lists only the explicitly created namespaces. */
-  'GET /nacos/v3/admin/core/namespace/list': { readonly data: readonly NacosNamespace[] }
+  'GET /nacos/v3/admin/core/namespace/list': {
+    response: { readonly data: readonly NacosNamespace[] }
+  }
 }
+
+export type Responses = PartOfRoutes<Routes, 'response'>
+
+/** The parameters of a route. Those that are undefined are omitted. */
+export type Params<Route extends AnyRoute> = ParamsIn<Routes[Route]>
 
 /** The routes that return a file or an event stream. */
 export type StreamRoute = 'GET /backup' | 'GET /events' | 'POST /configs/export'

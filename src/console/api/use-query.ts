@@ -1,10 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ChangeJson } from '../../api/history.ts'
-import { callRoute, ApiRequestError, buildApiUrl, type ApiParams } from './client.ts'
+import { callRoute, ApiRequestError, buildApiUrl } from './client.ts'
 import { onLiveEvent } from './live.ts'
-import type { Responses } from './routes.ts'
+import type { Params, Responses } from './routes.ts'
 import { Staleness } from './staleness.ts'
 import { usePolling } from './use-polling.ts'
+import type { Exact } from '../../api/sent-params.ts'
 
 /** When a query is repeated: after the changes that pass a test, at an interval in ms, or never. */
 type Refresh = ((change: ChangeJson) => boolean) | number | 'once'
@@ -81,9 +82,9 @@ interface QueryRef {
  * Fetches a route, and refetches as `refresh` says, or when events may have been missed.
  * Sends no request if the route is undefined.
  */
-export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>>(
+export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>, Sent = object>(
   route: Route | undefined,
-  params: ApiParams = {},
+  params?: Exact<Sent, Params<Route>>,
   refresh: Refresh = POLL_MS,
 ): QueryState<Responses[Route]> {
   const isRelevant = typeof refresh === 'function' ? refresh : () => false

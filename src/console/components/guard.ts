@@ -11,7 +11,8 @@
  * The console only words what the server reports, and never decides what is a risk.
  */
 import type { GuardJson } from '../../api/risks.ts'
-import { ApiRequestError, type ApiParams } from '../api/client.ts'
+import { ApiRequestError } from '../api/client.ts'
+import type { Params } from '../api/routes.ts'
 import { accept, NOTHING_ACCEPTED, toGuardParams, type Acceptance } from './acceptance.ts'
 import { runBulkJob, type BulkResult } from './bulk-job.tsx'
 import {
@@ -27,7 +28,7 @@ import { riskTexts } from './risk-texts.ts'
 import { describeRisks, describeTrials, hasRisks, mergeReports } from './risks.ts'
 
 /** Sends a change. `guard` has the parameters that say what the user has accepted. */
-type Send<Result> = (guard: ApiParams) => Promise<Result>
+type Send<Result> = (guard: GuardParams) => Promise<Result>
 
 /** The wording of a confirmation. The server's risks are listed below its text. */
 type Question = Omit<ConfirmOptions, 'warnings'>
@@ -147,7 +148,10 @@ export async function sendGuarded<Result>(
  * wait. Cancelling it closes the connection, after which the server saves nothing.
  */
 export function withTrial<Result>(
-  send: (params: ApiParams, signal: AbortSignal) => Promise<Result>,
+  send: (
+    params: GuardParams & Pick<Params<'PUT /instance'>, 'timeout'>,
+    signal: AbortSignal,
+  ) => Promise<Result>,
 ): Send<Result> {
   return async (guard) => {
     const { trying: title, tryingDetail } = riskTexts()
@@ -166,7 +170,7 @@ export function withTrial<Result>(
 export async function runGuardedJob<Item>(
   text: string,
   items: readonly Item[],
-  send: (item: Item, guard: ApiParams) => Promise<unknown>,
+  send: (item: Item, guard: GuardParams) => Promise<unknown>,
   confirmed: GuardJson = {},
 ): Promise<BulkResult<Item>> {
   let total: BulkResult<Item> = { done: [], error: undefined }

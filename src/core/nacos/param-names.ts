@@ -1,225 +1,3 @@
-/** All request parameter names that the server reads. Others are ignored. */
-export type ParamName =
-  | 'serviceName'
-  | 'groupName'
-  | 'namespaceId'
-  | InstanceParam
-  | 'protectThreshold'
-  | 'selector'
-  | ClusterParam
-  | 'clusters'
-  | 'healthyOnly'
-  | 'udpPort'
-  | 'app'
-  | 'pageNo'
-  | 'pageSize'
-  | 'verbose'
-  | 'username'
-  | 'password'
-  | 'accessToken'
-  | 'ak'
-  | 'hash'
-  | 'imported'
-  | 'newPassword'
-  | 'oldPassword'
-  | 'role'
-  | 'resource'
-  | 'action'
-  | 'decision'
-  | 'risks'
-  | 'upstream'
-  | 'remove'
-  | 'undrain'
-  | 'definitions'
-  | 'services'
-  | 'step'
-  | 'acceptAll'
-  | 'safe'
-  | 'progress'
-  | 'ifReplaced'
-  | 'removeMetadata'
-  | 'timeout'
-  | 'accept'
-  | 'readOnly'
-  | 'alias'
-  | CatalogParam
-  | OperatorParam
-  | NamespaceParam
-  | ConfigParam
-  | ExplainParam
-  | MemberParam
-  | UserParam
-  | OverrideParam
-  | CheckParam
-  | DefinitionParam
-  | RecordParam
-
-type ClusterParam = 'checkPort' | 'useInstancePort4Check' | 'healthChecker' | 'valid'
-
-type InstanceParam =
-  | 'ip'
-  | 'port'
-  | 'cluster'
-  | 'clusterName'
-  | 'weight'
-  | 'enabled'
-  | 'enable'
-  | 'healthy'
-  | 'ephemeral'
-  | 'metadata'
-  | 'beat'
-
-type CatalogParam =
-  | 'serviceNameParam'
-  | 'groupNameParam'
-  | 'hasIpCount'
-  | 'ignoreEmptyService'
-  | 'ignoreCase'
-  | 'withInstances'
-  | 'expr'
-  | 'key'
-  | 'instances'
-  | 'consistencyType'
-
-type OperatorParam =
-  | 'entry'
-  | 'value'
-  | 'clientId'
-  | 'heartBeat'
-  | 'logName'
-  | 'logLevel'
-  | 'connectionId'
-  | 'redirectAddress'
-  | 'count'
-  | 'loaderFactor'
-  | 'command'
-
-type NamespaceParam =
-  | 'namespace'
-  | 'customNamespaceId'
-  | 'namespaceName'
-  | 'namespaceShowName'
-  | 'namespaceDesc'
-  | 'show'
-  | 'checkNamespaceIdExist'
-
-type ConfigParam =
-  | 'dataId'
-  | 'group'
-  | 'tenant'
-  | 'tag'
-  | 'md5'
-  | 'content'
-  | 'appName'
-  | 'src_user'
-  | 'config_tags'
-  | 'desc'
-  | 'use'
-  | 'effect'
-  | 'schema'
-  | 'changeMessage'
-  | 'encryptedDataKey'
-  | 'promoteDetails'
-  | 'beta'
-  | 'Listening-Configs'
-  | 'srcUser'
-  | 'configTags'
-  | 'search'
-  | 'types'
-  | 'configDetail'
-  | 'config_detail'
-  | 'all'
-  | 'nid'
-  | 'id'
-  | 'ids'
-  | 'delType'
-  | 'clone'
-  | 'import'
-  | 'export'
-  | 'exportV2'
-  | 'policy'
-  | 'quota'
-  | 'maxSize'
-
-/** Parameters specific to Cairn's diagnostic endpoints. */
-type ExplainParam =
-  | 'text'
-  | 'number'
-  | 'name'
-  | 'type'
-  | 'client'
-  | 'tcp'
-  | 'typed'
-  | 'skip'
-  | 'forward'
-  | 'limit'
-  | 'notAskedFor'
-  | 'before'
-  | 'at'
-  | 'extraName'
-  | 'exceptNamespaceId'
-  | 'queryHolders'
-  | 'cairnImport'
-  | 'minutes'
-  | 'clientEncrypts'
-
-/** Parameters that select cluster members, by address, address prefix or state. */
-type MemberParam = 'keyword' | 'address' | 'state'
-
-/** Cairn-specific parameters for administrator status and API key lifetime. */
-type UserParam = 'admin' | 'days' | SessionParam
-
-/**
- * Cairn-specific login parameters. `session` selects the kind of browser session, and
- * `sessionSecret` is the secret of a console session. The others belong to single sign-on.
- */
-type SessionParam = 'session' | 'sessionSecret' | 'ticket' | 'query' | 'returnTo'
-
-/** Cairn-specific parameters for health checks, policy and drains. */
-type CheckParam =
-  | 'check'
-  | 'dryRun'
-  | 'create'
-  | 'addresses'
-  | 'files'
-  | 'secret'
-  | 'pending'
-  | 'pendingIfChecked'
-  | 'owner'
-  | 'nacos'
-  | 'keep'
-  | 'keepScope'
-  | 'allowEmpty'
-  | 'anyCause'
-  | 'ifReady'
-  | 'heardWithinMs'
-
-/** Cairn-specific parameters for an override's scope and duration. */
-type OverrideParam = 'scope' | 'for'
-
-type RecordParam =
-  | 'values'
-  | 'to'
-  | 'ttl'
-  | 'reverse'
-  | 'revocations'
-  | 'short'
-  | 'note'
-  | 'zone'
-  | 'domain'
-  | 'origin'
-  | 'after'
-  | 'soa'
-  | 'serial'
-  | 'ns'
-  | 'keepRecords'
-  | 'zones'
-  | 'names'
-  | 'transfer'
-  | 'wait'
-
-type DefinitionParam = 'definition' | 'prune' | 'force' | 'ownUnit' | 'expected'
-
 /** Maximum length of a flag or number. Valid values are shorter. */
 const SHORT = 40
 
@@ -242,8 +20,7 @@ const DETAIL = 4_096
  */
 const SEARCH = 250
 
-/** Maximum length of each parameter in characters. Longer values are rejected without parsing. */
-export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
+const LENGTHS = {
   serviceName: 128 + 2 + 512,
   groupName: 128,
   namespaceId: 64,
@@ -446,6 +223,12 @@ export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = {
   scope: 1_024,
   for: SHORT,
 }
+
+/** All request parameter names that the server reads. Others are ignored. */
+export type ParamName = keyof typeof LENGTHS
+
+/** Maximum length of each parameter in characters. Longer values are rejected without parsing. */
+export const PARAM_LENGTH_MAX: Readonly<Record<ParamName, number>> = LENGTHS
 
 /** Parameter names as a map, which is faster than an object for strings sliced from a request. */
 const NAMES: ReadonlyMap<string, ParamName> = new Map(

@@ -81,11 +81,9 @@ export function parseFlag(text: string, fallback: boolean): boolean {
 export function booleanParam(params: RequestParams, name: ParamName, fallback: boolean): boolean {
   const text = optionalParam(params, name)
   const value = text === '' ? fallback : parseBoolean(text)
-  if (value === undefined) throw new CairnError('invalid_argument', notABoolean(name))
+  if (value === undefined) throw new CairnError('invalid_argument', `${name} must be true or false`)
   return value
 }
-
-export const notABoolean = (name: ParamName): string => `${name} must be true or false`
 
 /**
  * Maximum length of a number. Needed because numbers in heartbeat JSON bypass the parameter limits.

@@ -203,6 +203,10 @@ export class HttpFixture implements AsyncDisposable {
     return (this.#own ??= this.#createServer()).server
   }
 
+  get apiRoutes(): HttpServer['apiRoutes'] {
+    return (this.#own ??= this.#createServer()).apiRoutes
+  }
+
   get endpoints(): readonly string[] {
     return (this.#own ??= this.#createServer()).endpoints
   }

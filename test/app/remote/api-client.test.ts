@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import {
   ConfigApi,
   callRoute,
+  sendRoute,
   fetchVisibleNamespaces,
-  type Form,
 } from '../../../src/app/remote/api-client.ts'
 
 /** Starts an HTTP server that is not Cairn and returns its URL. */
@@ -25,9 +25,9 @@ const reset: RequestListener = ({ socket }) => void socket.resetAndDestroy()
 
 test('a connection reset after a small body is reported as an unavailable server', async () => {
   const url = await serve(reset)
-  const forms: Form[] = [{}, { serviceName: 'orders', ip: '10.0.0.7', port: '80' }]
+  const forms: object[] = [{}, { serviceName: 'orders', ip: '10.0.0.7', port: 80 }]
   for (const form of forms) {
-    await expect(callRoute(url, 'POST /instance/drain', form)).rejects.toMatchObject({
+    await expect(sendRoute(url, 'POST /instance/drain', form)).rejects.toMatchObject({
       code: 'unavailable',
       message: expect.stringContaining(`cannot connect to ${url}: `) as unknown,
     })
@@ -62,7 +62,7 @@ test.each([
     if (bodies.push(text(request)) > refusals) response.end('{"changes":[]}')
     else response.writeHead(503, { 'cairn-reason': reason }).end('{"code":30000}')
   })
-  const writing = callRoute(url, 'PUT /service/definition', { serviceName: 'db' })
+  const writing = sendRoute(url, 'PUT /service/definition', { serviceName: 'db' })
   expect(await Promise.allSettled([writing])).toMatchObject([{ status }])
   expect(await Promise.all(bodies)).toEqual(Array(sent).fill('serviceName=db'))
 })
@@ -162,7 +162,7 @@ test.each([
       else response.writeHead(status, { location }).end()
     })
     const send = (): Promise<unknown> =>
-      callRoute(
+      sendRoute(
         url.replace('//', '//:key@'),
         method === 'PUT' ? 'PUT /users/password' : 'POST /users',
         { ip: '1' },
@@ -189,4 +189,26 @@ test('a response that is cut off or aborted is not taken for complete', async ()
   await expect(second.text()).rejects.toMatchObject({ code: 'ECONNRESET' })
   limit.abort(new Error('no response'))
   await expect(first.text()).rejects.toThrow('no response')
+})
+
+test('parameters are sent as text, and a wrong one does not compile', async () => {
+  const bodies: Promise<string>[] = []
+  const url = await serve((request, response) => {
+    bodies.push(text(request))
+    response.end('{"instances":[]}')
+  })
+  const route = 'POST /hosts/drain'
+  const host = { ip: '10.0.0.7', owner: undefined }
+  await callRoute(url, route, { ...host, keep: false })
+  expect(await Promise.all(bodies)).toEqual(['ip=10.0.0.7&keep=false'])
+
+  const misspelt = { ...host, allowEmtpy: true }
+  // @ts-expect-error No route has this parameter.
+  await callRoute(url, route, misspelt)
+  // @ts-expect-error Only other routes have a dry run.
+  await callRoute(url, route, { ...host, dryRun: true })
+  // @ts-expect-error A flag is not a string.
+  await callRoute(url, route, { ...host, keep: 'no' })
+  // @ts-expect-error The host is required.
+  await callRoute(url, route, { keep: false })
 })

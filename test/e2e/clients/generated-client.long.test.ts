@@ -36,7 +36,7 @@ const body = { serviceName, definition: '{"ttl":"5s"}', dryRun: true }
 const plan = ok(await api.PUT('/cairn/v1/service/definition', { headers, body }))
 const weights = [{ ip: address.ip, port: 80, from: 1, to: 3 }]
 const saved = ok(await api.PUT('/cairn/v1/service/weights', { body: { serviceName, weights } }))
-const list = ok(await api.GET('/cairn/v1/services', { params: { query: { limit: 5 } } }))
+const list = ok(await api.GET('/cairn/v1/services', { params: { query: { limit: 5, skip: 0 } } }))
 const drain = ok(await api.POST('/cairn/v1/instance/drain', { headers, body: address }))
 const service = ok(await api.GET('/cairn/v1/service', { params }))
 const ended = ok(await api.DELETE('/cairn/v1/instance/drain', { params: { query: address } }))
@@ -65,6 +65,10 @@ export function mistakes() {
   me.name.length
   // @ts-expect-error A flag is not a string.
   api.PUT('/cairn/v1/service/definition', { body: { ...body, prune: 'yes' } })
+  // @ts-expect-error A number of seconds is not a string.
+  api.PUT('/cairn/v1/service/definition', { body: { ...body, timeout: '5' } })
+  // @ts-expect-error The filter has no such value.
+  api.GET('/cairn/v1/services', { params: { query: { state: 'ill' } } })
 }
 `
 

@@ -393,7 +393,7 @@ test('an added instance is pending if a check will run on it', async () => {
   const added = await send('instance add fresh 127.0.9.2:7')
   expect([added.code, added.stderr.includes('pending')]).toEqual([0, true])
   for (const ip of ['127.0.9.2', '127.0.9.3']) {
-    const form = { serviceName: 'fresh', ip, port: '9', pendingIfChecked: 'true' }
+    const form = { serviceName: 'fresh', ip, port: 9, pendingIfChecked: true }
     await callRoute(checking.url, 'PUT /instance', form)
   }
   const { stdout } = await send('instance list --unhealthy')

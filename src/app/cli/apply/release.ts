@@ -11,9 +11,8 @@ import type {
 import { listNames } from '../../../core/problems/list-names.ts'
 import { DEFAULT_SETTINGS, groupedName } from '../../../core/registry/state.ts'
 import { CairnError, errorMessage } from '../../../kernel/errors.ts'
-import type { Form } from '../../remote/api-client.ts'
 import { ChangeError } from '../../remote/change-error.ts'
-import { sendRelease } from '../../remote/release.ts'
+import { sendRelease, type ReleaseCall } from '../../remote/release.ts'
 import type { SettingsError } from '../../settings/toml.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -117,13 +116,16 @@ export class Release {
     return true
   }
 
-  async #send(part: readonly Target[], { accept, ...guard }: Form): Promise<ReleaseResponse> {
+  async #send(
+    part: readonly Target[],
+    { accept, ...guard }: ReleaseCall['query'],
+  ): Promise<ReleaseResponse> {
     const { owner = '', isForce } = this.#args
-    const timeout = String(Math.ceil(this.leftMs / 1_000))
+    const timeout = Math.ceil(this.leftMs / 1_000)
     const services = part.map((target) => toJson(target, this.#pruned.has(target)))
     try {
       const response = await sendRelease(this.#context.url, {
-        query: { ...guard, owner, force: String(isForce), timeout },
+        query: { ...guard, owner, force: isForce, timeout },
         body: { services, accept: accept?.split(',') },
         signal: AbortSignal.timeout(Math.ceil(this.leftMs) + REQUEST_MARGIN_MS),
         onProgress: (progress) => this.#showProgress(progress),

@@ -93,7 +93,7 @@ function listAwaited({ failingNames, failingInstances, unchecked }: Findings): r
 function fetchService(url: string, plan: ServicePlanJson): Promise<ServiceResponse> {
   const query = { namespaceId: plan.namespace, serviceName: plan.service }
   const hasAdded = (plan.addedToTraffic ?? plan.addedAtZeroShare) !== undefined
-  return callRoute(url, 'GET /service', hasAdded ? query : { ...query, limit: '1' })
+  return callRoute(url, 'GET /service', hasAdded ? query : { ...query, limit: 1 })
 }
 
 /**

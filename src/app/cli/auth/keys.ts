@@ -5,6 +5,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
 import { fetchClients, warnOfClients } from './credential-clients.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 interface KeyRow {
   readonly id: string
@@ -34,7 +35,7 @@ export async function addKey(
   context: ClientCommandContext,
 ): Promise<string> {
   const { url, write } = context
-  const form = { username, days: flags.get('days') ?? '', desc: flags.get('note') ?? '' }
+  const form = { username, days: unchecked(flags.get('days')), desc: flags.get('note') ?? '' }
   const created = await callRoute(url, 'POST /users/keys', form)
   const row = { key: created.key, ends: created.ends }
   // Print the key on a line of its own so that scripts can capture it.

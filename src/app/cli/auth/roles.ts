@@ -10,6 +10,7 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatObject, formatRows } from '../format-output.ts'
 import type { AccessArgs } from './usage.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 export async function grantRole(args: AccessArgs, context: ClientCommandContext): Promise<string> {
   const [username = '', role = ''] = args.positionals
@@ -40,7 +41,7 @@ export async function allow(args: AccessArgs, context: ClientCommandContext): Pr
   const response = await callRoute(context.url, 'POST /roles/rights', {
     role,
     resource,
-    action,
+    action: unchecked(action),
   })
   const permission = `the permission ${resource} ${action}`
   const change = isNew
@@ -60,7 +61,7 @@ export async function disallow(
   const response = await callRoute(context.url, 'DELETE /roles/rights', {
     role,
     resource,
-    action,
+    action: unchecked(action),
   })
   return report(
     args,

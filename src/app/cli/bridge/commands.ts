@@ -18,7 +18,7 @@ async function showStatus(
   { output }: Extract<BridgeArgs, { readonly verb: 'status' }>,
   { url, write, writeStderr }: CommandContext,
 ): Promise<number> {
-  const bridges = await callRoute(url, 'GET /bridges', { queryHolders: 'true' })
+  const bridges = await callRoute(url, 'GET /bridges', { queryHolders: true })
   if (output === 'table') {
     if (bridges.length === 0) writeStderr('no [bridge.NAME] is configured on the server\n')
     write(formatRows(bridges.map(statusRow), output, { given: 'exported' }))

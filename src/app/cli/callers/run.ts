@@ -1,7 +1,7 @@
 import type { CallersResponse } from '../../../api/callers.ts'
 import type { ServiceClientsResponse } from '../../../api/services.ts'
 import { CairnError, hasCode } from '../../../kernel/errors.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { MissingRouteError } from '../../remote/foreign-response.ts'
 import { ChangeReport, confirm, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
@@ -13,6 +13,7 @@ import { requestExplanation } from '../services/lookups.ts'
 import { describeScope, findService, resolveService } from '../services/resolve-service.ts'
 import { describeLastLookup, listBlindSpots, listUnknowns } from '../observation.ts'
 import type { CallersArgs } from './usage.ts'
+import type { ServiceParams } from '../../../api/sent-params.ts'
 
 interface Callers extends CallersResponse {
   /** Absent for a record and an extra name. */
@@ -93,8 +94,8 @@ async function fetchCallers(
 ): Promise<Callers> {
   const { url } = context
   const typed = { name, flags }
-  const exists = (params: Form): Promise<unknown> =>
-    findService(url, { ...params, limit: '0' }).catch(ignoreMissing)
+  const exists = (params: ServiceParams): Promise<unknown> =>
+    findService(url, { ...params, limit: 0 }).catch(ignoreMissing)
   if (await exists(serviceParams(typed))) return fetchForService(url, serviceParams(typed))
   const scope = describeScope(typed)
   const triesRecords = scope === '' && (await callRoute(url, 'GET /me')).mayReadRecords
@@ -113,12 +114,12 @@ async function fetchCallers(
     throw new CairnError('not_found', `no ${kinds} is named ${name}${scope}${denial}${advice}`)
   }
   if (callers.names.length === 1) return callers
-  const { route } = await requestExplanation(url, { name, type: 'SRV', forward: 'false' })
+  const { route } = await requestExplanation(url, { name, type: 'SRV', forward: false })
   if (route?.name === undefined) return callers
   return callRoute(url, 'GET /service/callers', { ...params, name: route.name })
 }
 
-async function fetchForService(url: string, params: Form): Promise<Callers> {
+async function fetchForService(url: string, params: ServiceParams): Promise<Callers> {
   const callers = await callRoute(url, 'GET /service/callers', params)
   return { ...callers, subscribers: await callRoute(url, 'GET /service/clients', params) }
 }

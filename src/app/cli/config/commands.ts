@@ -37,6 +37,7 @@ import type {
   RawImportResult,
   RawImportItem,
 } from '../../remote/nacos-responses.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const PAGE_SIZE = 500
 const HEADINGS = { name: 'data id', what: 'action', why: 'message' }
@@ -146,7 +147,7 @@ const HANDLERS: Readonly<Record<Exclude<ConfigArgs['verb'], 'watch'>, VerbHandle
     const isId = versions.has(version)
     const numbered = isId
       ? undefined
-      : await api.call('GET /config/version', { dataId, number: version })
+      : await api.call('GET /config/version', { dataId, number: unchecked(version) })
     const old: RawConfig = numbered ?? asObject(await api.get('history', { dataId, nid: version }))
     const target = numbered ?? findReplaced(versions, version, old)
     const overrides: Form = {
@@ -189,7 +190,7 @@ async function diff(
 ): Promise<number> {
   const { api, write, writeStderr } = context
   const fetchVersion = async (number: string): Promise<string> =>
-    (await api.call('GET /config/version', { dataId, number })).content
+    (await api.call('GET /config/version', { dataId, number: unchecked(number) })).content
   const [before, after] =
     to === ''
       ? [asString((await requireConfig(api, dataId)).content), readUtf8File(from)]

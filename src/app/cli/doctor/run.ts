@@ -1,4 +1,3 @@
-import type { Form } from '../../remote/api-client.ts'
 import { lookup } from 'node:dns/promises'
 import type { Me } from '../../../api/administration.ts'
 import type { CommandContext } from '../command-types.ts'
@@ -110,7 +109,7 @@ async function checkDns(
 /** Returns the upstream servers of a name without records, if `dns.forward_zones` covers it. */
 async function findUpstreams(url: string, { query, response }: Probe): Promise<readonly string[]> {
   if (hasRecords(response)) return []
-  const form: Form = { name: query.name, type: query.type }
+  const form = { name: query.name, type: query.type }
   const explanation = await getJson(url, 'GET /dns/explain', form).catch(ignore)
   const { suffix, servers = [] } = explanation?.forwarded ?? {}
   return suffix === '.' ? [] : servers
@@ -126,7 +125,7 @@ async function probeService(
   const namespaces = (me?.namespaces ?? []).filter(({ services }) => services > 0)
   const lists = await Promise.all(
     namespaces.slice(0, NAMESPACES_MAX).map(async ({ id }) => {
-      const query: Form = { namespaceId: id, limit: '200' }
+      const query = { namespaceId: id, limit: 200 }
       return (await getJson(url, 'GET /services', query).catch(ignore))?.services ?? []
     }),
   )

@@ -6,7 +6,7 @@ import type { HostArgs } from './usage.ts'
 import type { Host } from '../../remote/host-instances.ts'
 
 /** The most rows that the server lists. */
-export const LIMIT = '10000'
+export const LIMIT = 10_000
 
 export async function fetchHost(
   { positionals: [ip = ''] }: HostArgs,

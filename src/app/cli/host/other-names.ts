@@ -5,7 +5,7 @@ import { HostResolver } from '../../../adapters/resolver/host-resolver.ts'
 import { canonicalHost } from '../../../kernel/address.ts'
 import { millis } from '../../../kernel/brand.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { booleanFlag, isOn } from '../flags.ts'
@@ -126,7 +126,7 @@ async function askServer(
   type: string,
   url: string,
 ): Promise<readonly string[] | undefined> {
-  const question: Form = { name, type, tcp: 'true', limit: '1' }
+  const question = { name, type, tcp: true, limit: 1 }
   const explanation = await requestExplanation(url, question).catch(() => undefined)
   if (explanation === undefined || explanation.rcode === 'SERVFAIL') return undefined
   return explanation.answer

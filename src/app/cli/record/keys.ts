@@ -2,7 +2,7 @@
 import type { ZoneKeyJson } from '../../../api/records.ts'
 import { parseZoneName } from '../../../core/dns/stored/names.ts'
 import { parseKeyName } from '../../../core/dns/stored/zone-keys.ts'
-import { type Form, callRoute } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { ChangeReport, confirm, notFoundError, warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { isOn } from '../flags.ts'
@@ -13,6 +13,7 @@ import { readText } from '../read-text.ts'
 import { readBindKeys } from '../../../core/dns/transfer/tsig-secret.ts'
 import { invalid } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
+import type { ParamsOf } from '../../../api/sent-params.ts'
 
 const FILE_MIB_MAX = 4
 
@@ -40,7 +41,7 @@ export async function listKeys(args: ZoneArgs, context: ClientCommandContext): P
 export async function addKey(args: ZoneArgs, context: ClientCommandContext): Promise<number> {
   const { positionals, flags, output } = args
   const [zones = '', name = ''] = positionals
-  const form: Form = { ...readLimits(args, context), zones, name }
+  const form = { ...readLimits(args, context), zones, name }
   const file = flags.get('file')
   if (file !== undefined)
     return putKey(
@@ -62,7 +63,7 @@ export function setKey(args: ZoneArgs, context: ClientCommandContext): Promise<n
 async function putKey(
   args: ZoneArgs,
   context: ClientCommandContext,
-  form: Form,
+  form: ParamsOf<'PUT /zone/key'>,
   change: string,
 ): Promise<number> {
   const { changed, missedMembers } = await callRoute(context.url, 'PUT /zone/key', form)
@@ -70,7 +71,10 @@ async function putKey(
   return reportMissedMembers(context, missedMembers)
 }
 
-function readLimits({ flags }: ZoneArgs, context: ClientCommandContext): Form {
+function readLimits(
+  { flags }: ZoneArgs,
+  context: ClientCommandContext,
+): Omit<ParamsOf<'POST /zone/key'>, 'name'> {
   const [zones = '', names = '', types = ''] = [
     flags.get('zones'),
     flags.get('names'),
@@ -80,8 +84,8 @@ function readLimits({ flags }: ZoneArgs, context: ClientCommandContext): Form {
   // A repeated flag keeps only its last value.
   if (names !== '')
     context.writeStderr(`note: the key may change only ${names}; commas separate patterns\n`)
-  const transfer = flags.has('transfer') ? String(isOn(flags, 'transfer')) : ''
-  return { zones, names, types, transfer, wait: String(isOn(flags, 'wait')) }
+  const transfer = flags.has('transfer') ? isOn(flags, 'transfer') : undefined
+  return { zones, names, types, transfer, wait: isOn(flags, 'wait') }
 }
 
 /** Returns the algorithm and secret of one key in a key file or a named.conf. */
@@ -100,7 +104,7 @@ export async function deleteKey(args: ZoneArgs, context: ClientCommandContext): 
   const key = (await fetchKeys(context.url)).find((each) => each.name === name)
   if (key === undefined) throw notFoundError('zone key', name)
   await confirm(args, context, `Delete the key ${name}? Its clients can then update nothing.`)
-  const form = { name, wait: String(isOn(args.flags, 'wait')) }
+  const form = { name, wait: isOn(args.flags, 'wait') }
   const response = await callRoute(context.url, 'DELETE /zone/key', form)
   const { missedMembers } = response
   new ChangeReport(args, context).add(`deleted the key ${name}`).finish({ missedMembers })

@@ -12,6 +12,7 @@ import { reportOutcome, sendChange, isInteractive, type Confirm } from './report
 import { confirmNewZones } from './upstream.ts'
 import type { ZoneArgs } from './usage.ts'
 import type { SecondarySerial } from '../../../core/dns/transfer/secondary-serial.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const SECONDARY_STATES: Readonly<Record<SecondarySerial['state'], string>> = {
   current: 'is current',
@@ -85,8 +86,8 @@ async function put(args: ZoneArgs, context: ClientCommandContext): Promise<numbe
     flags,
     verb,
   } = args
-  const fields = (['ns', 'soa', 'serial'] as const).map((flag) => [flag, flags.get(flag) ?? ''])
-  const form = { name, ...Object.fromEntries(fields) }
+  const serial = unchecked(flags.get('serial'))
+  const form = { name, ns: flags.get('ns'), soa: flags.get('soa'), serial }
   const request = [verb === 'add' ? 'POST /zone' : 'PUT /zone', form] as const
   const onPreview = (preview: RecordChangeResponse, confirm: Confirm): Promise<void> =>
     confirmNewZones(args, context, preview, confirm, name)
@@ -118,7 +119,7 @@ async function remove(args: ZoneArgs, context: ClientCommandContext): Promise<nu
   }
   const onPreview = isInteractive(args, context) && ask
   const send = (keepsRecords: boolean | undefined): Promise<RecordChangeResponse> => {
-    const form = { name, ...(keepsRecords !== undefined && { keepRecords: String(keepsRecords) }) }
+    const form = { name, keepRecords: keepsRecords }
     return sendChange(args, context, ['DELETE /zone', form], { onPreview })
   }
   const choice = isOn(args.flags, 'delete-records')

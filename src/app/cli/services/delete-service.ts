@@ -5,7 +5,7 @@ import { warnOfOwners } from './owner-warnings.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import { hasCode } from '../../../kernel/errors.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { ChangeReport, countOf, reportDryRun } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { EXIT } from '../exit-codes.ts'
@@ -15,6 +15,7 @@ import { serviceParams } from './instance-params.ts'
 import { fetchServices } from './list.ts'
 import { requireService } from './resolve-service.ts'
 import type { ServiceArgs } from './usage.ts'
+import type { GuardParams } from '../../../api/sent-params.ts'
 
 const DEFAULT_SCOPE = { namespace: 'public', group: 'DEFAULT_GROUP' } as const
 
@@ -38,7 +39,7 @@ export async function deleteService(
     (service?.owners ?? []).map(({ name }) => name),
   )
   const guard = new Guard(args, context)
-  const send = (form: Form): Promise<ServiceDeletionResponse> =>
+  const send = (form: GuardParams): Promise<ServiceDeletionResponse> =>
     callRoute(url, 'DELETE /service', { ...serviceParams(args), ...form })
   const listSubjects = ({ instances }: ServiceDeletionResponse): readonly string[] => [
     ...instances.map(({ ip, port }) => `the instance ${formatAddress(ip, port)}`),

@@ -12,10 +12,11 @@ import { listNames } from '../../../core/problems/list-names.ts'
 import { DEFAULT_GRACE_MS } from '../../../core/routing/answer-policy.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { humanize } from '../terminal.ts'
+import type { InstanceParams, ParamsOf, ServiceParams } from '../../../api/sent-params.ts'
 
 const SUBJECTS_PER_REQUEST = 1_000
 const POLL_MS = 5_000
@@ -155,17 +156,17 @@ export function adviseGracefulStop({ writeStderr }: Context, subject: string): v
 export function toSubject({
   namespaceId,
   groupName,
-  serviceName = '',
+  serviceName,
   ip,
   port,
-}: Form): FreeSubjectJson {
+}: ServiceParams & Partial<InstanceParams>): FreeSubjectJson {
   return { namespaceId, groupName, serviceName, ip, port }
 }
 
 export async function askFreeTimes(
   url: string,
   subjects: readonly FreeSubjectJson[],
-  options: Form = {},
+  options: Omit<ParamsOf<'POST /instances/free'>, 'services'> = {},
 ): Promise<FreeTimesResponse> {
   const count = Math.max(1, Math.ceil(subjects.length / SUBJECTS_PER_REQUEST))
   const requests = Array.from({ length: count }, (_, page) => {

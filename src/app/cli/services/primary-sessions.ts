@@ -1,8 +1,9 @@
 import { formatAddress } from '../../../kernel/address.ts'
 import { ignore } from '../../../kernel/errors.ts'
-import { callRoute, type Form } from '../../remote/api-client.ts'
+import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
+import type { InstanceParams } from '../../../api/sent-params.ts'
 
 /** What ends the sessions of a database, by the type of the check that has read its role. */
 const SESSION_ENDERS: ReadonlyMap<string, string> = new Map([
@@ -18,9 +19,9 @@ const SESSION_ENDERS: ReadonlyMap<string, string> = new Map([
  */
 export async function adviseOnPrimarySessions(
   { url, writeStderr }: ClientCommandContext,
-  instance: Form,
+  instance: InstanceParams,
 ): Promise<void> {
-  const { serviceName = '', ip = '', port = '' } = instance
+  const { serviceName, ip, port } = instance
   const checks = await callRoute(url, 'GET /instance/checks', instance).catch(ignore)
   const statement = SESSION_ENDERS.get(checks?.checker ?? '')
   const fact = `${formatAddress(ip, port)} is the primary of ${serviceName}`

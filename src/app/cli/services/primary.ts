@@ -4,7 +4,7 @@ import { callRoute } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
 import { humanize } from '../terminal.ts'
-import { instanceParams, serviceParams } from './instance-params.ts'
+import { addressParams, serviceParams } from './instance-params.ts'
 import type { ServiceArgs } from './usage.ts'
 import { isOn, flagsToObject } from '../flags.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
@@ -37,7 +37,7 @@ async function namePrimary(
   args: ServiceArgs,
   { url, write, writeStderr }: ClientCommandContext,
 ): Promise<number> {
-  const form = { ...instanceParams(args), force: String(isOn(args.flags, 'force')) }
+  const form = { ...addressParams(args), force: isOn(args.flags, 'force') }
   const response = await callRoute(url, 'PUT /service/primary', form)
   const { service, primary, changed, superseded, lacksWritesOf } = response
   if (lacksWritesOf !== undefined) {

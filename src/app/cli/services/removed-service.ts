@@ -1,4 +1,4 @@
-import type { ChangeJson } from '../../../api/history.ts'
+import type { ChangeJson, HistoryResponse } from '../../../api/history.ts'
 import { parseNameInput } from '../../../core/dns/explain/user-input-name.ts'
 import {
   canonicalLabels,
@@ -17,7 +17,7 @@ import {
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { tryParse } from '../../../kernel/try-parse.ts'
-import { callRoute, fetchVisibleNamespaces, type Form } from '../../remote/api-client.ts'
+import { callRoute, fetchVisibleNamespaces } from '../../remote/api-client.ts'
 import { mayReadService } from './lookups.ts'
 
 /** Maximum number of history pages, of 1,000 changes each, that are searched per namespace. */
@@ -112,9 +112,12 @@ function parseService({
 }
 
 async function hasHistory(url: string, { namespace, group, name }: ServiceRef): Promise<boolean> {
-  const query: Form = { namespaceId: namespace, groupName: group, serviceName: name, limit: '1' }
+  const query = { namespaceId: namespace, groupName: group, serviceName: name, limit: 1 }
   if (!(await mayReadService(url, query))) return false
-  for await (const _change of readChanges(url, 'GET /service/history', query)) return true
+  for await (const _change of readChanges((before) =>
+    callRoute(url, 'GET /service/history', { ...query, before }),
+  ))
+    return true
   return false
 }
 
@@ -123,7 +126,10 @@ async function searchChanges(
   namespaceId: string,
   dnsName: string,
 ): Promise<ServiceRef | undefined> {
-  for await (const change of readChanges(url, 'GET /history', { namespaceId, limit: '1000' })) {
+  const changes = readChanges((before) =>
+    callRoute(url, 'GET /history', { namespaceId, limit: 1_000, before }),
+  )
+  for await (const change of changes) {
     const isService = change.subject === 'instance' || change.subject === 'service'
     const ref = isService ? parseService(change) : undefined
     if (ref === undefined) continue
@@ -138,14 +144,12 @@ async function searchChanges(
  * read the history.
  */
 async function* readChanges(
-  url: string,
-  route: 'GET /history' | 'GET /service/history',
-  query: Form,
+  fetchPage: (before: string) => Promise<HistoryResponse>,
 ): AsyncGenerator<ChangeJson> {
   let before = ''
   try {
     for (let page = 0; page < PAGES_MAX; page++) {
-      const { changes, next } = await callRoute(url, route, { ...query, before })
+      const { changes, next } = await fetchPage(before)
       yield* changes
       before = next ?? ''
       if (before === '') return

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AwaitedJson } from '../../../api/services.ts'
 import { CairnError } from '../../../kernel/errors.ts'
-import type { Form } from '../../remote/api-client.ts'
 import type { ClientCommandContext } from '../command-types.ts'
 import { parseTimeout } from '../config/usage.ts'
 import { UNDRAIN_TIMEOUT } from '../define-command.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
+import type { ParamsOf } from '../../../api/sent-params.ts'
 
 /** Each request runs the instances' checks, which count only once per second. */
 const POLL_MS = 1_000
@@ -17,6 +17,8 @@ export function parseUndrainTimeout(text: string = UNDRAIN_TIMEOUT): number {
   return timeoutMs
 }
 
+export type ReadinessParams = Pick<ParamsOf<'DELETE /hosts/drain'>, 'ifReady' | 'heardWithinMs'>
+
 /**
  * Repeats a request with `ifReady=true` until the server awaits no service, or the time is up.
  * Returns a sentence for each service that is not back.
@@ -24,14 +26,16 @@ export function parseUndrainTimeout(text: string = UNDRAIN_TIMEOUT): number {
 export async function undrainWhenReady(
   { writeStderr }: ClientCommandContext,
   timeoutMs: number,
-  send: (form: Form) => Promise<readonly Pick<AwaitedJson, 'name' | 'reason'>[] | undefined>,
+  send: (
+    form: ReadinessParams,
+  ) => Promise<readonly Pick<AwaitedJson, 'name' | 'reason'>[] | undefined>,
 ): Promise<readonly string[]> {
   const startedAt = performance.now()
   const deadline = startedAt + timeoutMs
   const printed = new Set<string>()
   for (;;) {
-    const heardWithinMs = String(Math.ceil(performance.now() - startedAt))
-    const awaited = await send({ ifReady: 'true', heardWithinMs })
+    const heardWithinMs = Math.ceil(performance.now() - startedAt)
+    const awaited = await send({ ifReady: true, heardWithinMs })
     if (awaited === undefined)
       throw new CairnError('conflict', 'the drain has ended, but this server is too old for --wait')
     const lines = awaited.map(({ name, reason }) => sanitizeForTerminal(`${name}: ${reason}`))

@@ -68,8 +68,8 @@ function send(
   isDryRun: boolean,
 ): Promise<ApplyResponse> {
   const service = { namespaceId: ref.namespace, serviceName: groupedName(ref) }
-  const form = { ...service, owner, ownUnit: 'true', dryRun: String(isDryRun) }
+  const form = { ...service, owner, ownUnit: true, dryRun: isDryRun }
   if (json === undefined) return callRoute(url, 'DELETE /service/definition', form)
   const definition = JSON.stringify(json)
-  return callRoute(url, 'PUT /service/definition', { ...form, definition, prune: 'true' })
+  return callRoute(url, 'PUT /service/definition', { ...form, definition, prune: true })
 }

@@ -8,13 +8,14 @@ import { CairnError, systemErrorCode } from '../../../kernel/errors.ts'
 import { asObjects, asString, parseJson } from '../../../kernel/json.ts'
 import type { FileService } from '../apply/read-files.ts'
 import type { UnitArgs } from './usage.ts'
+import { unchecked, type Unchecked } from '../../../kernel/encode-params.ts'
 
 const OWNER_LENGTH_MAX = 128
 const HASH_LENGTH = 8
 
 /** An instance of a unit, in the form of the API parameters that identify it. */
 export type UnitInstance = Readonly<
-  Record<'namespaceId' | 'serviceName' | 'clusterName' | 'ip' | 'port', string>
+  Record<'namespaceId' | 'serviceName' | 'clusterName' | 'ip', string> & { port: Unchecked }
 >
 
 /**
@@ -38,7 +39,7 @@ export function listInstances(services: readonly FileService[]): readonly UnitIn
       serviceName: groupedName(ref),
       clusterName: cluster,
       ip,
-      port: String(port),
+      port: unchecked(String(port)),
     })),
   )
 }
@@ -80,7 +81,7 @@ function readSavedInstances(args: UnitArgs): readonly UnitInstance[] {
       serviceName: asString(saved.serviceName),
       clusterName: asString(saved.clusterName),
       ip: asString(saved.ip),
-      port: asString(saved.port),
+      port: unchecked(asString(saved.port)),
     }))
   } catch (error) {
     if (systemErrorCode(error) === 'ENOENT') return []

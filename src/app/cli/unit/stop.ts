@@ -109,7 +109,7 @@ async function findReplacementDeadline(
   { url }: ClientCommandContext,
 ): Promise<number> {
   const services = instances.map(({ namespaceId, serviceName }) => ({ namespaceId, serviceName }))
-  const others = await askFreeTimes(url, services, { anyCause: 'true' }).catch(() => undefined)
+  const others = await askFreeTimes(url, services, { anyCause: true }).catch(() => undefined)
   const graceEnds = (others?.instances ?? [])
     .filter(({ waitsFor }) => isGrace(waitsFor))
     .map(({ freeInMs }) => performance.now() + freeInMs)
@@ -169,9 +169,9 @@ async function drain(
   { unit }: UnitArgs,
   { url, write }: ClientCommandContext,
 ): Promise<Handover | 'replacement_expected' | 'no_handover'> {
-  const form = { ...instance, owner, nacos: 'true', ownUnit: 'true' }
+  const form = { ...instance, owner, nacos: true, ownUnit: true }
   const name = describeInstance(instance)
-  const request = callRoute(url, 'POST /instance/drain', { ...form, ifReplaced: 'true' })
+  const request = callRoute(url, 'POST /instance/drain', { ...form, ifReplaced: true })
   const response = await request.catch(ignoreNotFound)
   if (response === undefined) return 'no_handover'
   if (response.replacement === undefined) {

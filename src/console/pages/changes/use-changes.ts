@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { ChangeJson, HistoryResponse } from '../../../api/history.ts'
 import { callRoute } from '../../api/client.ts'
+import type { Params } from '../../api/routes.ts'
 import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { namespaceId } from '../../foundation/router.ts'
 
@@ -52,7 +53,7 @@ export function useChanges(at: string): ChangeList {
     const all = [...changes]
     let before = next
     for (let i = 0; i < PAGES_MAX && before !== null; i++) {
-      const params: Record<string, string | number> = { ...scope, limit: PAGE_LIMIT, before }
+      const params: Params<'GET /history'> = { ...scope, limit: PAGE_LIMIT, before }
       const page = await callRoute('GET /history', params)
       all.push(...page.changes)
       before = page.next

@@ -1,6 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import type { PromotionPreviewResponse } from '../../../api/configs.ts'
-import { callRoute, ApiRequestError, type ApiParams } from '../../api/client.ts'
+import { callRoute, ApiRequestError } from '../../api/client.ts'
+import type { Params } from '../../api/routes.ts'
 import { FormDialog } from '../../components/form-dialog.tsx'
 import { grayReleasesOf, saveGrayRelease, type GrayRelease } from '../config-list/gray-releases.ts'
 import { fetchConfig, type ConfigIdParams } from '../config-list/publish.ts'
@@ -30,7 +31,10 @@ export async function fetchPromotion(
   return { ...(await callRoute('GET /config/promotion', params)), release }
 }
 
-function paramsOf(configId: ConfigIdParams, { target: { tag } }: GrayRelease): ApiParams {
+function paramsOf(
+  configId: ConfigIdParams,
+  { target: { tag } }: GrayRelease,
+): Params<'GET /config/promotion'> {
   return { ...configId, ...(tag === undefined ? { beta: true } : { tag }) }
 }
 

@@ -1,11 +1,12 @@
 import type { RuleJson } from '../../../api/rules.ts'
 import { formatAddress } from '../../../kernel/address.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { sendGuarded } from '../../components/guard.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { describeOrigin } from './other-drains.ts'
 import { ruleTexts } from './rule-texts.ts'
+import type { GuardParams } from '../../../api/sent-params.ts'
 
 /** Ends a rule after confirmation, whether or not its instance is registered. */
 export async function confirmAndEndRule(rule: RuleJson): Promise<void> {
@@ -27,7 +28,7 @@ export async function confirmAndEndRule(rule: RuleJson): Promise<void> {
 }
 
 /** Resolves to true if other drains of the subject remain. */
-async function sendEnd(rule: RuleJson, guard: ApiParams): Promise<boolean> {
+async function sendEnd(rule: RuleJson, guard: GuardParams): Promise<boolean> {
   const { ip, port, cluster, isEphemeral, owner, endedBy } = rule
   const whose = { owner, force: needsForce(rule), ...guard }
   const [service] = rule.services

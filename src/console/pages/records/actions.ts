@@ -7,7 +7,8 @@ import type {
   RecordSetJson,
   ZoneJson,
 } from '../../../api/records.ts'
-import { callRoute, ApiRequestError, type ApiParams } from '../../api/client.ts'
+import { callRoute, ApiRequestError } from '../../api/client.ts'
+import type { Params } from '../../api/routes.ts'
 import { choiceDialog, confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toastOnError } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
@@ -16,6 +17,8 @@ import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
 import { zoneKeyTexts } from './zone-texts.ts'
 import { confirmAndSend, requirePreview } from '../../components/guard.ts'
+
+type WriteOptions = GuardParams & Pick<Params<'PUT /record'>, 'dryRun' | 'wait'>
 
 /** Turns a change of records into its preview. */
 export const PREVIEW = { dryRun: true, wait: false } as const
@@ -33,10 +36,10 @@ export async function fetchSet({ name, type }: RecordSetJson): Promise<RecordSet
   return records.find(({ source }) => source === 'stored')
 }
 
-export async function addRecord(typed: ApiParams): Promise<void> {
+export async function addRecord(typed: Params<'POST /record'>): Promise<void> {
   const texts = recordTexts()
-  const form = { ...typed, namespaceId: namespaceId.value, note: typed['note'] || undefined }
-  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+  const form = { ...typed, namespaceId: namespaceId.value, note: typed.note || undefined }
+  const send = (options: WriteOptions): Promise<RecordEditResponse> =>
     explained(callRoute('POST /record', { ...form, ...options }))
   const response = await confirmAndSend(
     () => send(PREVIEW),
@@ -68,14 +71,14 @@ export async function addRecord(typed: ApiParams): Promise<void> {
 /** Saves a set unless `from` has changed, or a set of its new type has appeared. */
 export async function saveRecord(
   from: RecordSetJson,
-  form: ApiParams,
+  form: Omit<Params<'PUT /record'>, 'name'>,
   refetch: () => void,
 ): Promise<void> {
   // An ALIAS may already have static addresses beside it.
-  const absent = from.type === 'ALIAS' ? {} : { [String(form['type'])]: null }
+  const absent = from.type === 'ALIAS' ? {} : { [String(form.type)]: null }
   const expected = JSON.stringify({ ...absent, ...expectationOf(from) })
   const params = { ...form, name: from.name, namespaceId: namespaceId.value, expected, wait: true }
-  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+  const send = (options: WriteOptions): Promise<RecordEditResponse> =>
     explained(callRoute('PUT /record', { ...params, ...options }))
   const response = await confirmAndSend(() => send(PREVIEW), send)
   report(response, recordTexts().saved(displayName(from.name)))
@@ -90,7 +93,7 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const text = set.values.join(', ').slice(0, 300)
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
-  const send = (options: ApiParams): Promise<RecordEditResponse> =>
+  const send = (options: WriteOptions): Promise<RecordEditResponse> =>
     explained(callRoute('DELETE /record', { ...params, ...options }))
   const sent = confirmAndSend(() => send(PREVIEW), send, { title, text, confirmText: texts.remove })
   await toastOnError(
@@ -112,7 +115,7 @@ async function offerMove(leftBehind: readonly LeftAddressJson[]): Promise<void> 
     const confirmText = to === undefined ? texts.remove : texts.save
     const route = to === undefined ? 'DELETE /records/address' : 'PUT /records/address'
     const expected = JSON.stringify({ names })
-    const send = (options: ApiParams): Promise<RecordChangeResponse> =>
+    const send = (options: WriteOptions): Promise<RecordChangeResponse> =>
       explained(callRoute(route, { address, to, expected, wait: true, ...options }))
     const sent = confirmAndSend(() => send(PREVIEW), send, { title, text, confirmText })
     const done = to === undefined ? texts.removed(text) : texts.saved(text)
@@ -120,7 +123,7 @@ async function offerMove(leftBehind: readonly LeftAddressJson[]): Promise<void> 
   }
 }
 
-export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
+export function importRecords(form: Params<'POST /records/import'>): Promise<RecordImportResponse> {
   return explained(callRoute('POST /records/import', form))
 }
 
@@ -128,7 +131,7 @@ export function importRecords(form: ApiParams): Promise<RecordImportResponse> {
 export async function deleteZone({ zone }: ZoneJson): Promise<void> {
   const texts = zoneKeyTexts()
   const name = displayName(zone)
-  const send = (options: ApiParams): Promise<RecordChangeResponse> =>
+  const send = (options: Omit<Params<'DELETE /zone'>, 'name'>): Promise<RecordChangeResponse> =>
     explained(callRoute('DELETE /zone', { name: zone, wait: true, ...options }))
   const title = texts.removeZoneTitle(name)
   const preview = (keepRecords: boolean): Promise<RecordChangeResponse> =>
@@ -157,7 +160,7 @@ export async function deleteZone({ zone }: ZoneJson): Promise<void> {
   await toastOnError(run())
 }
 
-export function addKey(form: ApiParams): Promise<NewZoneKeyResponse> {
+export function addKey(form: Params<'POST /zone/key'>): Promise<NewZoneKeyResponse> {
   return explained(callRoute('POST /zone/key', form))
 }
 

@@ -27,7 +27,10 @@ export function AddKeyDialog({ zones, onClose, refetch }: Props) {
     )
   }
   const save = async (values: FormValues): Promise<unknown> => {
-    setKey(await addKey({ ...values, zones: chosen.join() }))
+    const { name = '', names, types, transfer } = values
+    setKey(
+      await addKey({ name, names, types, transfer: transfer === 'true', zones: chosen.join() }),
+    )
     refetch()
     return KEEP_OPEN
   }

@@ -1,12 +1,14 @@
 import { useId, useState } from 'preact/hooks'
 import type { RecordSetJson } from '../../../api/records.ts'
 import { useQuery } from '../../api/use-query.ts'
+import type { Params } from '../../api/routes.ts'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { useEdit } from '../../components/use-edit.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { addRecord, fetchSet, labelOf, saveRecord } from './actions.ts'
 import { readableText } from './readable-text.ts'
 import { recordTexts } from './texts.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const TYPES = ['', 'A', 'AAAA', 'CNAME', 'ALIAS', 'MX', 'TXT', 'SRV', 'PTR', 'NS', 'CAA', 'HTTPS']
 /** The types to which an existing set can change in one step. */
@@ -42,7 +44,7 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
       name="add-record"
       title={texts.add}
       confirmText={texts.save}
-      save={(values) => addRecord(values).then(refetch)}
+      save={(form) => addRecord({ ...paramsOf(form), name: form['name'] ?? '' }).then(refetch)}
       onClose={onClose}
     >
       <FormField
@@ -60,6 +62,11 @@ export function AddRecordDialog({ onClose, refetch }: Props) {
       <p class="quiet">{texts.hostDefaults}</p>
     </FormDialog>
   )
+}
+
+function paramsOf(form: FormValues): Omit<Params<'PUT /record'>, 'name'> {
+  const { type, values = '', ttl, reverse, short, note } = form
+  return { type, values, ttl, reverse: unchecked(reverse), short: unchecked(short), note }
 }
 
 function fieldsOf({ type, values, ttl, reverse, short, note }: RecordSetJson): FormValues {
@@ -90,7 +97,11 @@ export function EditRecordDialog({ set, onClose, refetch }: Props & { set: Recor
     // An untouched box leaves a set alone in which only some addresses have a PTR.
     const choice = (box: 'reverse' | 'short'): boolean | undefined =>
       to[box] === fieldsOf(from)[box] ? undefined : to[box] !== ''
-    return saveRecord(from, { ...to, reverse: choice('reverse'), short: choice('short') }, refetch)
+    return saveRecord(
+      from,
+      { ...paramsOf(to), reverse: choice('reverse'), short: choice('short') },
+      refetch,
+    )
   }
   const { type } = edit.loaded
   return (

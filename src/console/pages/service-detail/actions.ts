@@ -34,6 +34,7 @@ import { serviceTexts } from './texts.tsx'
 import { confirmAndSend, ifRisky, sendGuarded } from '../../components/guard.ts'
 import type { AskPreview } from '../../components/preview.ts'
 import { previewChange, previewEdit } from './preview-change.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 /** Removes an override after confirmation. `lines` describe the values that are lost. */
 export async function confirmAndClearOverride(
@@ -62,8 +63,12 @@ export async function confirmAndReinstate(
 ): Promise<void> {
   const { reinstateTitle, reinstateText: text, reinstate: confirmText, reinstated } = detailTexts()
   if (!(await confirmDialog({ title: reinstateTitle(address), text, confirmText }))) return
-  const [, ip, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
-  const request = callRoute('DELETE /service/superseded', { ...serviceId, ip, port })
+  const [, ip = '', port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
+  const request = callRoute('DELETE /service/superseded', {
+    ...serviceId,
+    ip,
+    port: unchecked(port),
+  })
   if (await toastOnError(request)) toast(reinstated(address))
 }
 

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'preact/hooks'
 import type { CheckSettingJson, CheckTestResponse, ServiceResponse } from '../../../api/services.ts'
 import { HIDDEN_VALUE } from '../../../core/registry/checkers/secret-headers.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, FormField } from '../../components/form-dialog.tsx'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
@@ -25,7 +25,8 @@ import { OwnerWarning, policyOwners } from './owners.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { metadataTexts } from './texts.tsx'
 import { useEdit } from '../../components/use-edit.ts'
-import { sendCheck } from './send-check.ts'
+import { sendCheck, type CheckParams } from './send-check.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const CLUSTER_LIST_ID = 'clusters-of-service'
 
@@ -126,7 +127,10 @@ function toFields({ check, hasPassword }: CheckSettingJson): Readonly<Record<str
     : options
 }
 
-async function fetchCheck({ clusterName, ...serviceId }: ApiParams): Promise<CheckSettingJson> {
+async function fetchCheck({
+  clusterName,
+  ...serviceId
+}: Omit<CheckParams, 'expected'>): Promise<CheckSettingJson> {
   const all = await callRoute('GET /service/checks', { ...serviceId, limit: 1 })
   if (clusterName === undefined) return all
   const own = all.clusters.find(({ cluster }) => cluster === clusterName)
@@ -134,7 +138,7 @@ async function fetchCheck({ clusterName, ...serviceId }: ApiParams): Promise<Che
 }
 
 async function saveCheck(
-  params: ApiParams,
+  params: CheckParams,
   check: Check,
   from: CheckSettingJson,
   refetch: () => void,
@@ -151,12 +155,12 @@ async function saveCheck(
   toast(texts.saved, from.hasPassword && isFinal ? undefined : () => void undo())
 }
 
-function expecting(params: ApiParams, { check, hasPassword }: CheckSettingJson): ApiParams {
+function expecting(params: CheckParams, { check, hasPassword }: CheckSettingJson): CheckParams {
   return { ...params, expected: JSON.stringify({ check, hasPassword }) }
 }
 
 function restoreCheck(
-  params: ApiParams,
+  params: CheckParams,
   { check, hasPassword }: CheckSettingJson,
 ): Promise<unknown> {
   if (check === null) return sendCheck(params, null)
@@ -191,7 +195,7 @@ function ClusterField({ service, value, onChange }: ClusterProps) {
 }
 
 interface TestProps {
-  readonly params: ApiParams
+  readonly params: Omit<CheckParams, 'expected'>
   readonly check: Check
   readonly needsRole: boolean
 }
@@ -214,7 +218,12 @@ function CheckTest({ params, check, needsRole }: TestProps) {
       return
     }
     setBusy(true)
-    const request = { ...params, check: JSON.stringify(check), ip: bracketed ?? plain, port }
+    const request = {
+      ...params,
+      check: JSON.stringify(check),
+      ip: bracketed ?? plain,
+      port: unchecked(port),
+    }
     const pending = callRoute('POST /service/check/test', request)
     setLast({ input, outcome: await pending.catch(userErrorMessage) })
     setBusy(false)

@@ -1,5 +1,5 @@
 import type { ServiceDeletionResponse, ServiceResponse } from '../../../api/services.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { deferredGoTo, linkTo } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmAndSend } from '../../components/guard.ts'
@@ -27,7 +27,7 @@ export async function confirmAndDeleteService(
   const names = owners.map(({ name }) => name)
   const text = withOwnerWarning(removal + texts.deleteText, names)
   const title = texts.deleteTitle(serviceName)
-  const send = (options: ApiParams): Promise<ServiceDeletionResponse> =>
+  const send = (options: GuardParams & { readonly dryRun?: boolean }): Promise<ServiceDeletionResponse> =>
     callRoute('DELETE /service', { ...serviceId, ...options })
   const callersTab = linkTo(['services', groupName, serviceName, 'clients'])
   const deletion = confirmAndSend(

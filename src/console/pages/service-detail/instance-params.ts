@@ -5,8 +5,8 @@ import type {
   ServiceResponse,
   ServiceClientsResponse,
 } from '../../../api/services.ts'
-import type { ApiParams } from '../../api/client.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import type { InstanceParams } from '../../../api/sent-params.ts'
 
 /** Identifies a service, in the form of request parameters. */
 export interface ServiceIdParams {
@@ -46,7 +46,7 @@ export interface InstancesTabProps extends ServiceTabProps {
 export type InstanceId = Pick<InstanceJson, 'ip' | 'port' | 'cluster' | 'isEphemeral'>
 
 /** Returns the API parameters that identify an instance. */
-export function instanceParamsOf(serviceId: ServiceIdParams, instance: InstanceId): ApiParams {
+export function instanceParamsOf(serviceId: ServiceIdParams, instance: InstanceId): InstanceParams {
   const { ip, port, cluster, isEphemeral } = instance
   return { ...serviceId, ip, port, clusterName: cluster, ephemeral: isEphemeral }
 }

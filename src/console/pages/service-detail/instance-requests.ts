@@ -1,12 +1,13 @@
 import type { OtherDrainJson } from '../../../api/rules.ts'
 import type { DrainResponse, InstanceJson } from '../../../api/services.ts'
-import { ApiRequestError, callRoute, type ApiParams } from '../../api/client.ts'
+import { ApiRequestError, callRoute } from '../../api/client.ts'
 import {
   instanceParamsOf,
   instanceRowKey,
   type InstanceId,
   type ServiceIdParams,
 } from './instance-params.ts'
+import type { GuardParams } from '../../../api/sent-params.ts'
 
 /** A reversible operator action on an instance. */
 export type InstanceAction = 'drain' | 'undrain' | 'off' | 'on'
@@ -25,11 +26,11 @@ export async function sendInstanceAction(
   serviceId: ServiceIdParams,
   instance: InstanceId,
   action: InstanceAction,
-  guard: ApiParams,
+  { force, ...guard }: UndrainOptions,
 ): Promise<ActionResult> {
   const params = { ...instanceParamsOf(serviceId, instance), ...guard }
   if (action === 'drain') return callRoute('POST /instance/drain', { ...params, nacos: true })
-  if (action === 'undrain') return callRoute('DELETE /instance/drain', params)
+  if (action === 'undrain') return callRoute('DELETE /instance/drain', { ...params, force })
   await callRoute('POST /instance/override', { ...params, enabled: action === 'on' })
   return {}
 }
@@ -41,7 +42,7 @@ export async function sendInstanceAction(
 export async function sendRemoval(
   serviceId: ServiceIdParams,
   instance: InstanceId,
-  guard: ApiParams,
+  guard: GuardParams,
 ): Promise<InstanceJson | undefined> {
   await callRoute('DELETE /instance', { ...instanceParamsOf(serviceId, instance), ...guard })
   if (!instance.isEphemeral) return undefined
@@ -62,21 +63,25 @@ export async function sendRemoval(
 export async function sendReturn(
   serviceId: ServiceIdParams,
   instance: InstanceJson,
-  guard: ApiParams,
+  guard: GuardParams,
 ): Promise<readonly OtherDrainJson[]> {
   if (isDisabled(instance)) await sendInstanceAction(serviceId, instance, 'on', guard)
   return sendUndrains(serviceId, instance, guard)
 }
 
+export type UndrainOptions = GuardParams & { readonly force?: boolean }
+
 /** Ends an instance's own drains, and exempts it from its host's. Returns those that remain. */
 export async function sendUndrains(
   serviceId: ServiceIdParams,
   instance: InstanceJson,
-  options: ApiParams,
+  { force, ...guard }: UndrainOptions,
 ): Promise<readonly OtherDrainJson[]> {
-  const params = { ...instanceParamsOf(serviceId, instance), ...options }
+  const params = { ...instanceParamsOf(serviceId, instance), force }
   const responses = [
-    hasOwnDrain(instance) ? await callRoute('DELETE /instance/drain', params) : undefined,
+    hasOwnDrain(instance)
+      ? await callRoute('DELETE /instance/drain', { ...params, ...guard })
+      : undefined,
     instance.isHostDrained && (await callRoute('DELETE /host/drain', params)),
   ]
   return responses.flatMap((response) => response?.otherDrains ?? [])

@@ -1,11 +1,12 @@
 import type { InstanceEditJson } from '../../../api/services.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
+import type { Params } from '../../api/routes.ts'
 import type { AskPreview } from '../../components/preview.ts'
 import type { InstanceId, ServiceIdParams } from './instance-params.ts'
 
 /** Returns the request for what a change of a service would break. */
 export function previewChange(
-  params: ApiParams,
+  params: Params<'POST /service/impact'>,
   edits: readonly InstanceEditJson[] = [],
 ): AskPreview {
   return () => callRoute('POST /service/impact', { ...params, instances: JSON.stringify(edits) })

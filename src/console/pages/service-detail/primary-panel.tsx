@@ -15,6 +15,7 @@ import { toast } from '../../foundation/toast.tsx'
 import { Property, RoleTag } from './instance-details.tsx'
 import { affectsService, type ServiceTabProps } from './instance-params.ts'
 import { primaryTexts } from './primary-texts.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 /** Poll, because the evidence changes without an event. */
 const POLL_MS = 3_000
@@ -121,12 +122,18 @@ function NamePrimaryDialog(props: ServiceTabProps & Choice & { onClose: () => vo
   const { address } = server
   const losers = seen.servers.filter((other) => other !== server && isRival(other))
   const save = async (): Promise<void> => {
-    const [, ip, port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
+    const [, ip = '', port] = /^\[?(.+?)\]?:(\d+)$/.exec(address) ?? []
     // Without `force`, the server itself rejects a second decision in one contest.
     const force = seen.state !== 'contested'
     const expected = force ? JSON.stringify({ recordedPrimary: seen.recordedPrimary }) : undefined
     try {
-      await callRoute('PUT /service/primary', { ...serviceId, ip, port, force, expected })
+      await callRoute('PUT /service/primary', {
+        ...serviceId,
+        ip,
+        port: unchecked(port),
+        force,
+        expected,
+      })
     } catch (error) {
       const isDecided = error instanceof ApiRequestError && error.reason === 'needs_force'
       if (!isDecided && !isStaleWrite(error)) throw error

@@ -12,6 +12,7 @@ import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-e
 import { metadataTexts, serviceTexts } from './texts.tsx'
 import { confirmAndSend } from '../../components/guard.ts'
 import { previewChange } from './preview-change.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 /** The buttons in the header of a service's page. */
 export function ServiceActions(props: ServiceTabProps) {
@@ -50,7 +51,7 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       ip,
       port,
       clusterName,
-      weight: values['weight'],
+      weight: unchecked(values['weight']),
       metadata: JSON.stringify(metadata),
       pending: true,
       // The request would otherwise replace the weight and metadata of an existing instance.

@@ -45,7 +45,7 @@ export function ServiceNotFound({ serviceId }: { readonly serviceId: ServiceIdPa
 function OutageNote({ serviceId }: { readonly serviceId: ServiceIdParams }) {
   const texts = statusTexts()
   const { namespaceId, groupName, serviceName } = serviceId
-  const query = { namespaceId, search: `${groupName}@@${serviceName}`, state: 'trouble' }
+  const query = { namespaceId, search: `${groupName}@@${serviceName}`, state: 'trouble' } as const
   const { value, refetch } = useQuery(
     'GET /services',
     query,

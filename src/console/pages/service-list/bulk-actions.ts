@@ -1,6 +1,6 @@
 import type { GuardJson } from '../../../api/risks.ts'
 import type { InstanceJson, ServiceSummaryJson } from '../../../api/services.ts'
-import { callRoute, type ApiParams } from '../../api/client.ts'
+import { callRoute } from '../../api/client.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { confirmPreview, ifRisky, runGuardedJob } from '../../components/guard.ts'
@@ -11,6 +11,7 @@ import {
   isActionApplicable,
   type InstanceAction,
   isDisabled,
+  type UndrainOptions,
 } from '../service-detail/instance-requests.ts'
 import { formatInstanceEndpoint, type ServiceIdParams } from '../service-detail/instance-params.ts'
 import { askToEndOthers, type RemainingDrains } from '../hosts/other-drains.ts'
@@ -91,7 +92,7 @@ async function run(
     return
   }
   const held = new Map<Target, RemainingDrains>()
-  const send = async (target: Target, options: ApiParams): Promise<void> => {
+  const send = async (target: Target, options: UndrainOptions): Promise<void> => {
     const { serviceId, instance } = target
     const { otherDrains: drains } = await sendInstanceAction(serviceId, instance, action, options)
     const subject = `${serviceId.serviceName} ${formatInstanceEndpoint(instance)}`

@@ -24,6 +24,7 @@ import { PasswordWarning } from '../service-detail/password-warning.tsx'
 import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { confirmPreview, sendGuarded } from '../../components/guard.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
 
@@ -54,7 +55,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
     const params = {
       ...id,
       create: true,
-      protectThreshold,
+      protectThreshold: unchecked(protectThreshold),
       metadata: JSON.stringify({ [ROUTE_KEY]: isDatabase ? PRIMARY_ROUTE : '' }),
       check: check.type === 'tcp' ? 'null' : JSON.stringify(check),
       addresses: instances.map(({ ip, port }) => formatAddress(ip, port)).join(),

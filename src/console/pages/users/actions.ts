@@ -5,6 +5,7 @@ import { toastOnError } from '../../components/error-toast.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { toast } from '../../foundation/toast.tsx'
 import { usersTexts } from './texts.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 export const ADMIN_ROLE_NAME = 'admin'
 
@@ -30,7 +31,7 @@ export async function setPassword(
 
 /** Creates an API key and returns it. The key cannot be retrieved later. */
 export async function submitNewKey(name: string, note: string, days: string): Promise<string> {
-  const params = { username: name, desc: note, days }
+  const params = { username: name, desc: note, days: unchecked(days) }
   return (await callRoute('POST /users/keys', params)).key
 }
 
@@ -86,7 +87,7 @@ export async function submitPermissionGrant(
   role: string,
   { resource, action }: PermissionJson,
 ): Promise<void> {
-  await callRoute('POST /roles/rights', { role, resource, action })
+  await callRoute('POST /roles/rights', { role, resource, action: unchecked(action) })
   toast(usersTexts().permissionAdded(role))
 }
 
@@ -96,7 +97,12 @@ export async function submitPermissionRevoke(
   refetch: () => void,
 ): Promise<void> {
   const { resource, action } = permission
-  if (!(await toastOnError(callRoute('DELETE /roles/rights', { role, resource, action })))) return
+  if (
+    !(await toastOnError(
+      callRoute('DELETE /roles/rights', { role, resource, action: unchecked(action) }),
+    ))
+  )
+    return
   const undo = (): void => void toastOnError(submitPermissionGrant(role, permission)).then(refetch)
   toast(usersTexts().permissionRevoked(role), undo)
   refetch()

@@ -229,7 +229,7 @@ test('a denial names the namespaces of the key, or the permission for records', 
   await register('dev', { accessToken: key })
   await register('dev', { accessToken: key })
   const withKey = `http://:${key}@${new URL(url).host}`
-  const drain = { namespaceId: 'public', serviceName: 'web', ip: '10.0.0.1', port: '80' }
+  const drain = { namespaceId: 'public', serviceName: 'web', ip: '10.0.0.1', port: 80 }
   await expect(callRoute(withKey, 'POST /instance/drain', drain)).rejects.toThrow(
     'in namespace public. The key may write in dev,',
   )

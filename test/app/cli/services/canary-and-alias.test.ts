@@ -87,7 +87,7 @@ test('a changed service file starts the same canary again', async () => {
     await apply('split = { "v=2" = 5 }')
     expect(await cairn('service show web')).toContain('v=2:5')
   }
-  const stale = { serviceName: 'web', decision: 'rollback', expected: '{"split":"v=2:1"}' }
+  const stale = { serviceName: 'web', decision: 'rollback', expected: '{"split":"v=2:1"}' } as const
   await expect(callRoute(url, 'PUT /service/canary', stale)).rejects.toThrow('since you read')
 })
 

@@ -1,19 +1,20 @@
+/** Finds out what a parser reads, by running it on examples. */
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
-import type { ParamName } from '../../core/nacos/param-names.ts'
-import { notABoolean, type RequestParams } from '../../core/nacos/params.ts'
-import { CairnError, errorMessage, ignore } from '../../kernel/errors.ts'
-import type { AnyEndpoint } from './endpoint.ts'
-import type { HttpExchange } from './messages/exchange.ts'
-import { ApiRequest } from './messages/request.ts'
+import type { ParamName } from '../../../src/core/nacos/param-names.ts'
+import type { RequestParams } from '../../../src/core/nacos/params.ts'
+import { CairnError, errorMessage, ignore } from '../../../src/kernel/errors.ts'
+import type { AnyEndpoint } from '../../../src/adapters/http/endpoint.ts'
+import type { HttpExchange } from '../../../src/adapters/http/messages/exchange.ts'
+import { ApiRequest } from '../../../src/adapters/http/messages/request.ts'
+
+type Reader = AnyEndpoint['readers'][number]
 
 /** The parts of a request that an endpoint reads. */
 export interface EndpointInputs {
   readonly params: ReadonlySet<ParamName>
   /** Parameters without which the request is rejected. */
   readonly required: ReadonlySet<ParamName>
-  /** Parameters that are rejected unless they are booleans. */
-  readonly flags: ReadonlySet<ParamName>
   readonly headers: ReadonlySet<string>
   /** Names of the multipart form parts that the endpoint reads. */
   readonly parts: ReadonlySet<string>
@@ -21,8 +22,7 @@ export interface EndpointInputs {
 }
 
 /**
- * Valid example values for required parameters, used to run the endpoints' parsers when the OpenAPI
- * document is built. A test checks that none is missing.
+ * Valid example values for required parameters, used to run the endpoints' parsers.
  */
 const EXAMPLES: Partial<Readonly<Record<ParamName, string>>> = {
   serviceName: 'orders',
@@ -51,7 +51,7 @@ const EXAMPLES: Partial<Readonly<Record<ParamName, string>>> = {
 }
 
 /** Example JSON bodies. Every endpoint that reads JSON accepts at least one of them. */
-const BODIES: readonly string[] = [
+export const BODIES: readonly string[] = [
   '',
   '[{"cfgId":1,"dataId":"a","group":"G"}]',
   '{"serviceName":"a","weights":[{"ip":"10.0.0.7","port":80,"from":1,"to":2}]}',
@@ -66,8 +66,8 @@ const BODIES: readonly string[] = [
 const TRIES_MAX = 20
 
 /**
- * Discovers an endpoint's inputs by running its parsers and recording the values they read, so the
- * OpenAPI document matches the code. Throws if a parser accepts none of the examples.
+ * Discovers an endpoint's inputs by running its parsers and recording the values they read.
+ * Throws if a parser accepts none of the examples.
  */
 export function discoverInputs({ readers }: Pick<AnyEndpoint, 'readers'>): EndpointInputs {
   const all = readers.map((read) => probeParser(read))
@@ -79,7 +79,6 @@ export function discoverInputs({ readers }: Pick<AnyEndpoint, 'readers'>): Endpo
   return {
     params: new Set(all.flatMap(({ params }) => [...params])),
     required: new Set(required),
-    flags: new Set(all.flatMap(({ flags }) => [...flags])),
     headers: new Set(all.flatMap(({ headers }) => [...headers])),
     parts: new Set(all.flatMap(({ parts }) => [...parts])),
     isJson: all.every(({ isJson }) => isJson),
@@ -93,7 +92,7 @@ function probeParser(read: (request: ApiRequest) => unknown): EndpointInputs {
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       try {
         read(request)
-        return { ...request.inputs, ...classifyParams(read, body, request.inputs) }
+        return { ...request.inputs, required: findRequired(read, body, request.inputs) }
       } catch (error) {
         if (!(error instanceof CairnError)) throw error
         lastError = error
@@ -105,30 +104,25 @@ function probeParser(read: (request: ApiRequest) => unknown): EndpointInputs {
   throw lastError
 }
 
-/**
- * Finds the flags, and the parameters that are required unconditionally: the parser `read` fails
- * without them even when all other parameters are supplied.
- */
-function classifyParams(
-  read: (request: ApiRequest) => unknown,
+/** Returns the parameters without which a parser fails even when all others are supplied. */
+function findRequired(read: Reader, body: string, { params, required }: EndpointInputs): ReadonlySet<ParamName> {
+  const all = Object.fromEntries([...params].map((name) => [name, undefined]))
+  return new Set([...required].filter((name) => run(read, { ...all, [name]: '' }, body).error !== ''))
+}
+
+/** Runs a parser with some parameters. Those that are undefined get their examples. */
+export function run(
+  read: Reader,
+  values: Readonly<Record<string, string | undefined>>,
   body: string,
-  { params, required }: RecordingRequest['inputs'],
-): Pick<EndpointInputs, 'required' | 'flags'> {
-  const errorWith = (others: Iterable<ParamName>, name: ParamName, value: string): string => {
-    const request = new RecordingRequest(body)
-    for (const other of others) request.supply(other)
-    request.supply(name, value)
-    try {
-      read(request)
-      return ''
-    } catch (error) {
-      return errorMessage(error)
-    }
-  }
-  const isFlag = (name: ParamName): boolean => errorWith(required, name, '?') === notABoolean(name)
-  return {
-    required: new Set([...required].filter((name) => errorWith(params, name, '') !== '')),
-    flags: new Set([...params].filter(isFlag)),
+): { readonly error: string; readonly inputs: EndpointInputs } {
+  const request = new RecordingRequest(body)
+  for (const [name, value] of Object.entries(values)) request.supply(name as ParamName, value)
+  try {
+    read(request)
+    return { error: '', inputs: request.inputs }
+  } catch (error) {
+    return { error: errorMessage(error), inputs: request.inputs }
   }
 }
 
@@ -146,7 +140,7 @@ class RecordingRequest extends ApiRequest {
     this.#body = body
   }
 
-  get inputs(): Omit<EndpointInputs, 'flags'> {
+  get inputs(): EndpointInputs {
     return {
       params: this.#params.readKeys,
       required: this.#required,

@@ -1,0 +1,17 @@
+import type { Brand } from './brand.ts'
+
+/** A user's text, which any parameter may carry. The server checks it, and names its fault. */
+export type Unchecked = Brand<string, 'Unchecked'>
+
+export function unchecked(text: string = ''): Unchecked {
+  return text as Unchecked
+}
+
+/** Encodes parameters for a query or a form, and omits those that are undefined. */
+export function encodeParams(params: object = {}): URLSearchParams {
+  const form = new URLSearchParams()
+  for (const [name, value] of Object.entries(params)) {
+    if (value !== undefined) form.set(name, String(value))
+  }
+  return form
+}

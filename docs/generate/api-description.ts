@@ -35,8 +35,14 @@ export function renderApiDescription(): string {
 }
 
 /** Returns the named schemas that `value` refers to, directly or through other schemas. */
-function collectSchemas(value: unknown, types: Readonly<Record<string, Definition>>, found: Map<string, Schema> = new Map()): ReadonlyMap<string, Schema> {
-  for (const [, name = ''] of JSON.stringify(value).matchAll(/"#\/components\/schemas\/([^"]+)"/g)) {
+function collectSchemas(
+  value: unknown,
+  types: Readonly<Record<string, Definition>>,
+  found: Map<string, Schema> = new Map(),
+): ReadonlyMap<string, Schema> {
+  for (const [, name = ''] of JSON.stringify(value).matchAll(
+    /"#\/components\/schemas\/([^"]+)"/g,
+  )) {
     if (found.has(name)) continue
     found.set(name, toOpenApi(asDefinition(types[name])))
     collectSchemas(found.get(name), types, found)
@@ -48,6 +54,12 @@ function asDefinition(type: Definition | boolean | undefined): Definition {
   return typeof type === 'object' ? type : {}
 }
 
+/** Lists the values of a union of strings. */
+function listNames(type: Definition | boolean | undefined): unknown {
+  const { const: only, enum: names } = asDefinition(type)
+  return only === undefined ? names : [only]
+}
+
 /** Returns the parameters, the headers and the parts of a row of `ApiRoutes`. */
 function describeInputs(
   row: NonNullable<Definition['properties']>,
@@ -56,10 +68,6 @@ function describeInputs(
   const resolve = (type: Definition | boolean | undefined): Definition => {
     const { $ref, ...own } = asDefinition(type)
     return { ...types[$ref?.replace('#/definitions/', '') ?? ''], ...own }
-  }
-  const listNames = (type: Definition | boolean | undefined): unknown => {
-    const { const: only, enum: names } = asDefinition(type)
-    return only === undefined ? names : [only]
   }
   const { properties = {}, required } = resolve(row['params'])
   const params = Object.entries(properties).map(([name, type]) => [name, toOpenApi(resolve(type))])

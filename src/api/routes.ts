@@ -421,7 +421,10 @@ export interface ApiRoutes {
   'DELETE /users/keys': { params: p.Username & { id: string }; response: EmptyResponse }
   'GET /roles': { response: readonly admin.RoleJson[] }
   'POST /roles/users': { params: p.Username & { role: string }; response: admin.RoleChangeResponse }
-  'DELETE /roles/users': { params: p.Username & { role: string }; response: admin.RoleChangeResponse }
+  'DELETE /roles/users': {
+    params: p.Username & { role: string }
+    response: admin.RoleChangeResponse
+  }
   'POST /roles/rights': { params: p.Right; response: admin.RoleChangeResponse }
   'DELETE /roles/rights': { params: p.Right; response: EmptyResponse }
   'POST /access/renew-keys': { response: EmptyResponse }

@@ -4,6 +4,7 @@ import type { Brand } from './brand.ts'
 export type Unchecked = Brand<string, 'Unchecked'>
 
 export function unchecked(text: string = ''): Unchecked {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return text as Unchecked
 }
 

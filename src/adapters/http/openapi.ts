@@ -177,7 +177,12 @@ function toPathTemplate(path: string): string {
   return path.replaceAll(/([^/]+)\/:name/g, '$1/{$1}')
 }
 
-function describeOperation(route: DescribedRoute, path: string, inputs: Inputs, details?: Details): Schema {
+function describeOperation(
+  route: DescribedRoute,
+  path: string,
+  inputs: Inputs,
+  details?: Details,
+): Schema {
   const { method, endpoint, style } = route
   const pathParams = [...path.matchAll(/\{([^}]+)\}/g)].map(([, name]) => {
     return { name, in: 'path', required: true, schema: { type: 'string' } }
@@ -186,8 +191,11 @@ function describeOperation(route: DescribedRoute, path: string, inputs: Inputs, 
     return { name, in: 'header', schema: { type: 'string' } }
   })
   const hasForm = method !== 'GET' && method !== 'DELETE' && inputs.body === undefined
-  const query = hasForm ? [] : listParams(inputs).map(([name, schema]) => {
-return { name, in: 'query', required: inputs.required?.includes(name) === true, schema } })
+  const query = hasForm
+    ? []
+    : listParams(inputs).map(([name, schema]) => {
+        return { name, in: 'query', required: inputs.required?.includes(name) === true, schema }
+      })
   return {
     operationId: toOperationId(method, path),
     description: details?.description,

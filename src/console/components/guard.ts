@@ -26,6 +26,7 @@ import { CancelledError } from './error-toast.ts'
 import { fetchPreview, type AskPreview, type Preview } from './preview.ts'
 import { riskTexts } from './risk-texts.ts'
 import { describeRisks, describeTrials, hasRisks, mergeReports } from './risks.ts'
+import type { GuardParams } from '../../api/sent-params.ts'
 
 /** Sends a change. `guard` has the parameters that say what the user has accepted. */
 type Send<Result> = (guard: GuardParams) => Promise<Result>

@@ -5,6 +5,7 @@ import { HttpFixture } from './fixture.ts'
 import { BODIES, discoverInputs, run } from './recording-request.ts'
 
 interface Declared {
+  readonly description: string
   readonly params?: Readonly<Record<string, { type?: string; enum?: readonly string[] }>>
   readonly required?: readonly string[]
   readonly headers?: readonly string[]
@@ -22,14 +23,21 @@ const isOwn = ({ path }: HttpRoute): boolean => path.startsWith('/cairn/v1/')
 
 /** Returns a sentence for each difference between a route's declaration and its parser. */
 function compare({ method, path, endpoint }: HttpRoute): readonly string[] {
-  const { params = {}, required = [], headers = [], parts = [], body } = DECLARED[`${method} ${path}`] ?? {}
+  const {
+    params = {},
+    required = [],
+    headers = [],
+    parts = [],
+    body,
+  } = DECLARED[`${method} ${path}`] ?? {}
   const found = discoverInputs(endpoint)
   const [read = () => undefined] = endpoint.readers
   // A gray release is named by `tag` or by `beta`.
   const needed = [...required, ...('beta' in params ? ['beta'] : [])]
   const base = Object.fromEntries(needed.map((name) => [name, undefined]))
   const text = BODIES.find((one) => run(read, base, one).error === '')
-  if (text === undefined) return [`fails with its required parameters: ${run(read, base, '').error}`]
+  if (text === undefined)
+    return [`fails with its required parameters: ${run(read, base, '').error}`]
   const errorWith = (values: object): string => run(read, { ...base, ...values }, text).error
 
   // Some parameters are read only beside another one, and some are valid only there.
@@ -38,22 +46,33 @@ function compare({ method, path, endpoint }: HttpRoute): readonly string[] {
   const reads = contexts.map((values) => run(read, { ...base, ...values }, text).inputs.params)
   const readNames = new Set<string>([...found.params, ...reads.flatMap((one) => [...one])])
   const accepts = (name: string, value: string): boolean =>
-    contexts.some((context, i) => reads[i]?.has(name as never) && errorWith({ ...context, [name]: value }) === '')
+    contexts.some(
+      (context, i) =>
+        reads[i]?.has(name as never) && errorWith({ ...context, [name]: value }) === '',
+    )
 
   const faults = [
-    ...[...readNames.difference(new Set(names)).difference(REFUSED)].map((name) => `reads ${name}, which is not declared`),
+    ...[...readNames.difference(new Set(names)).difference(REFUSED)].map(
+      (name) => `reads ${name}, which is not declared`,
+    ),
     ...names.filter((name) => !readNames.has(name)).map((name) => `never reads ${name}`),
-    ...required.filter((name) => errorWith({ [name]: '' }) === '').map((name) => `does not require ${name}`),
+    ...required
+      .filter((name) => errorWith({ [name]: '' }) === '')
+      .map((name) => `does not require ${name}`),
   ]
   for (const [name, { type, enum: words }] of Object.entries(params)) {
     const valid = words ?? { boolean: ['true'], integer: ['1'], number: ['0.5'] }[type ?? '']
     if (valid === undefined) {
-      if (errorWith({ [name]: '?' }).endsWith('must be true or false')) faults.push(`reads ${name} as a boolean`)
+      if (errorWith({ [name]: '?' }).endsWith('must be true or false'))
+        faults.push(`reads ${name} as a boolean`)
       continue
     }
-    faults.push(...valid.filter((value) => !accepts(name, value)).map((value) => `refuses ${name}=${value}`))
+    faults.push(
+      ...valid.filter((value) => !accepts(name, value)).map((value) => `refuses ${name}=${value}`),
+    )
     const invalid = type === 'integer' ? '1.5' : '?'
-    if (!LENIENT_FLAGS.has(name) && accepts(name, invalid)) faults.push(`accepts ${name}=${invalid}`)
+    if (!LENIENT_FLAGS.has(name) && accepts(name, invalid))
+      faults.push(`accepts ${name}=${invalid}`)
   }
   const others = [[...found.headers], [...found.parts], found.isJson]
   if (JSON.stringify(others) !== JSON.stringify([headers, parts, body !== undefined]))
@@ -64,19 +83,25 @@ function compare({ method, path, endpoint }: HttpRoute): readonly string[] {
 test("the parsers of Cairn's own API read what src/api/routes.ts declares", async () => {
   await using fixture = new HttpFixture()
   const routes = fixture.apiRoutes.filter(isOwn)
-  const faults = routes.flatMap((route) => compare(route).map((fault) => `${route.method} ${route.path} ${fault}`))
+  const faults = routes.flatMap((route) =>
+    compare(route).map((fault) => `${route.method} ${route.path} ${fault}`),
+  )
   expect(routes.length).toBeGreaterThan(100)
   expect(faults, 'correct the declaration, then run `npm run generate`').toEqual([])
 })
 
 test('the parsers of the other routes read what listed-inputs.json lists', async () => {
   await using fixture = new HttpFixture()
-  const rows = fixture.apiRoutes.filter((route) => !isOwn(route)).flatMap(({ method, path, endpoint }) => {
-    const { isJson, ...sets } = discoverInputs(endpoint)
-    const lists = Object.entries(sets).flatMap(([key, set]) => (set.size === 0 ? [] : [[key, [...set]]]))
-    const row = JSON.stringify({ ...Object.fromEntries(lists), ...(isJson && { body: {} }) })
-    return row === '{}' ? [] : `  "${method} ${path}": ${row}`
-  })
+  const rows = fixture.apiRoutes
+    .filter((route) => !isOwn(route))
+    .flatMap(({ method, path, endpoint }) => {
+      const { isJson, ...sets } = discoverInputs(endpoint)
+      const lists = Object.entries(sets).flatMap(([key, set]) =>
+        set.size === 0 ? [] : [[key, [...set]]],
+      )
+      const row = JSON.stringify({ ...Object.fromEntries(lists), ...(isJson && { body: {} }) })
+      return row === '{}' ? [] : `  "${method} ${path}": ${row}`
+    })
   await expect(`{\n${rows.toSorted().join(',\n')}\n}\n`).toMatchFileSnapshot(
     '../../../src/adapters/http/listed-inputs.json',
     'to rewrite the list, run `npm test -- declared-inputs -u`',

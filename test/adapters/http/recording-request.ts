@@ -105,9 +105,15 @@ function probeParser(read: (request: ApiRequest) => unknown): EndpointInputs {
 }
 
 /** Returns the parameters without which a parser fails even when all others are supplied. */
-function findRequired(read: Reader, body: string, { params, required }: EndpointInputs): ReadonlySet<ParamName> {
+function findRequired(
+  read: Reader,
+  body: string,
+  { params, required }: EndpointInputs,
+): ReadonlySet<ParamName> {
   const all = Object.fromEntries([...params].map((name) => [name, undefined]))
-  return new Set([...required].filter((name) => run(read, { ...all, [name]: '' }, body).error !== ''))
+  return new Set(
+    [...required].filter((name) => run(read, { ...all, [name]: '' }, body).error !== ''),
+  )
 }
 
 /** Runs a parser with some parameters. Those that are undefined get their examples. */

@@ -17,6 +17,7 @@ import { toast } from '../../foundation/toast.tsx'
 import { recordTexts } from './texts.ts'
 import { zoneKeyTexts } from './zone-texts.ts'
 import { confirmAndSend, requirePreview } from '../../components/guard.ts'
+import type { GuardParams } from '../../../api/sent-params.ts'
 
 type WriteOptions = GuardParams & Pick<Params<'PUT /record'>, 'dryRun' | 'wait'>
 

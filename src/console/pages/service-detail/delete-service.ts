@@ -7,6 +7,7 @@ import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import type { ServiceIdParams } from './instance-params.ts'
 import { withOwnerWarning } from './owners.tsx'
+import type { GuardParams } from '../../../api/sent-params.ts'
 
 /**
  * Deletes a service and its persistent instances after confirmation, and returns to the service
@@ -27,8 +28,9 @@ export async function confirmAndDeleteService(
   const names = owners.map(({ name }) => name)
   const text = withOwnerWarning(removal + texts.deleteText, names)
   const title = texts.deleteTitle(serviceName)
-  const send = (options: GuardParams & { readonly dryRun?: boolean }): Promise<ServiceDeletionResponse> =>
-    callRoute('DELETE /service', { ...serviceId, ...options })
+  const send = (
+    options: GuardParams & { readonly dryRun?: boolean },
+  ): Promise<ServiceDeletionResponse> => callRoute('DELETE /service', { ...serviceId, ...options })
   const callersTab = linkTo(['services', groupName, serviceName, 'clients'])
   const deletion = confirmAndSend(
     () => send({ dryRun: true }),

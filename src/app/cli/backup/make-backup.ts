@@ -26,6 +26,8 @@ import { findSettingsFile, readHostFiles, type HostFiles } from './host-files.ts
 import type { RemoteResponse } from '../../remote/http-client.ts'
 import { makeScratchDirectory } from './scratch-directory.ts'
 import { backUpOwnCopy, backUpWithoutServer, type SourcedBackup } from './stopped-member.ts'
+import type { ParamsOf } from '../../../api/sent-params.ts'
+import { encodeParams } from '../../../kernel/encode-params.ts'
 
 export interface BackupArgs {
   readonly settings: Settings
@@ -192,7 +194,8 @@ export async function fetchBackup(
   url: string,
   signal: AbortSignal | null = null,
 ): Promise<BackupDownload | undefined> {
-  const route = routeUrl(target, '/cairn/v1/backup?clientEncrypts=true')
+  const route = routeUrl(target, '/cairn/v1/backup')
+  route.search = encodeParams({ clientEncrypts: true } satisfies ParamsOf<'GET /backup'>).toString()
   const response = await fetchWithKey(route, { signal }).catch((error: unknown) => {
     if (systemErrorCode(error) === 'ECONNREFUSED') return undefined
     throw new CairnError('unavailable', `cannot connect to ${url}: ${String(error)}`)

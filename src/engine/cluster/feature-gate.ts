@@ -1,3 +1,4 @@
+import { FEATURES_PREFIX } from '../../core/store/member-keys.ts'
 import { PREVIOUS_LEVEL, type FeatureLevel } from '../../core/registry/features.ts'
 import { newFeaturesOf } from '../../core/registry/new-features.ts'
 import type { MemberName } from '../../core/cluster/ids.ts'
@@ -23,7 +24,7 @@ interface FeatureGateDeps {
  * member that is down is therefore still known after the others have restarted.
  */
 export class FeatureGate implements EntryConsumer<EntryChange>, Disposable {
-  readonly prefix = 'features/'
+  readonly prefix: string = FEATURES_PREFIX
   readonly #deps: FeatureGateDeps
   /** The stored levels, by store key. */
   readonly #stored = new Map<string, number>()

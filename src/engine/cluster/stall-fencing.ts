@@ -1,3 +1,4 @@
+import { SILENT_PREFIX } from '../../core/store/member-keys.ts'
 import type { MemberProcess } from '../../core/cluster/ids.ts'
 import type { UnreachableProcess } from '../../core/cluster/members.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -39,7 +40,7 @@ interface StallFencingDeps {
  * the writer's marker is unchanged.
  */
 export class StallFencing implements WriteFencing, EntryConsumer<FenceMarker> {
-  readonly prefix = 'silent/'
+  readonly prefix: string = SILENT_PREFIX
   readonly ownKey: string
   readonly #deps: StallFencingDeps
   readonly #markers = new Map<string, FenceMarker>()

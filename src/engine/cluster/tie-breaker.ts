@@ -1,3 +1,4 @@
+import { PRESENT_PREFIX } from '../../core/store/member-keys.ts'
 import type { MemberName, MemberProcess } from '../../core/cluster/ids.ts'
 import { DEAD_MS, REPORT_INTERVAL_MS } from '../../core/cluster/timing.ts'
 import type { EntryChange } from '../../core/store/write.ts'
@@ -26,7 +27,7 @@ interface Presence {
  * peer therefore keeps rewriting an entry, and so does a peer that sees such a write.
  */
 export class TieBreaker implements EntryConsumer<Presence | undefined> {
-  readonly prefix = 'present/'
+  readonly prefix: string = PRESENT_PREFIX
   readonly #deps: TieBreakerDeps
   readonly #seen = new Map<string, Presence>()
   #writes = 0

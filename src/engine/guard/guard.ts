@@ -14,6 +14,7 @@
  * Writes that bypass the guard need no order: each might as well have come a moment later.
  * An import of many records is judged outside the queue too, so that it holds up no drain.
  */
+import { GUARD_KEY } from '../../core/store/member-keys.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
 import { hasCode } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
@@ -23,8 +24,6 @@ import { ContentionError, type StoreClient } from '../store/store-client.ts'
 import { OutdatedDecisionError, type WriteCondition } from '../store/write-condition.ts'
 import { WriteQueues } from '../store/write-queues.ts'
 
-/** The store key that every guarded write of a cluster changes. Its value is empty. */
-const GUARD_KEY = 'guard/last-change'
 /**
  * How long a change may lose against those of other members. A number of attempts would not do,
  * because the member beside etcd's leader can win until its own queue is empty.

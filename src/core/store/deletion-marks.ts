@@ -5,7 +5,11 @@
  * The marks are a log in a ring of store entries. A write that deletes imported items appends their
  * digests, and so does the write of an import that stores a marked item again, to end its mark. The
  * newest entry that names an item decides. A new entry overwrites the oldest, so nothing has to
- * expire, and the ring never holds more than `MARK_SLOTS * MARKS_PER_SLOT` digests, about 5 MB.
+ * expire, and the ring never holds more than `MARK_SLOTS * MARKS_PER_SLOT` digests. With their
+ * origins, that is at most 15 MB.
+ *
+ * A mark also ends with its subject: when an import with `--prune` shows that its owner's files no
+ * longer have the set. For that, the mark of an owned set has the digests of its owner and zone.
  *
  * An edit can remove the only sign that an item was imported. Such an edit is marked too, in case a
  * deletion follows. That does no harm, since an import looks at a mark only if the item is absent.
@@ -21,6 +25,7 @@ export const MARK_SLOTS = 5_000
 const MARKS_PER_SLOT = 50
 /** A store write has little room beside its caller's entries. Further changes are not recorded. */
 const SLOTS_PER_WRITE = 4
+export const MARKS_PER_WRITE: number = SLOTS_PER_WRITE * MARKS_PER_SLOT
 const DIGEST_BYTES = 8
 
 export interface MarkChange {
@@ -28,6 +33,13 @@ export interface MarkChange {
   readonly subject: string
   /** False if an import stores the item, which ends its mark. */
   readonly isDeleted: boolean
+  readonly origin?: MarkOrigin | undefined
+}
+
+/** Where a deleted record set came from. `zone` is empty for a set outside of all zones. */
+export interface MarkOrigin {
+  readonly owner: string
+  readonly zone: string
 }
 
 interface MarkEntry {
@@ -36,6 +48,14 @@ interface MarkEntry {
   /** The digests of the subjects that get a mark, and of those that lose it. */
   readonly deleted: readonly string[]
   readonly imported: readonly string[]
+  /** For each of `deleted`, the digests of its owner and its zone, or '' if it has no origin. */
+  readonly origins: readonly string[]
+}
+
+interface DigestChange {
+  readonly digest: string
+  readonly isDeleted: boolean
+  readonly origin: string
 }
 
 interface ReadSlot {
@@ -64,20 +84,55 @@ export class DeletionMarks {
    */
   entriesFor(changes: readonly MarkChange[]): readonly EntryChange[] {
     const due = changes.filter(({ subject, isDeleted }) => isDeleted || this.has(subject))
-    const count = Math.min(Math.ceil(due.length / MARKS_PER_SLOT), SLOTS_PER_WRITE)
+    return this.#toEntries(
+      due.map(({ subject, isDeleted, origin }) => ({
+        digest: digestOf(subject),
+        isDeleted,
+        origin: origin === undefined ? '' : digestOf(origin.owner) + digestOf(origin.zone),
+      })),
+    )
+  }
+
+  /** Returns the digests of an owner's marks. With `zones`, it returns only those in these zones. */
+  findOwned(owner: string, zones: Iterable<string> | undefined): Set<string> {
+    const ownerDigest = digestOf(owner)
+    const origins = zones && new Set(Array.from(zones, (zone) => ownerDigest + digestOf(zone)))
+    const owned = new Set<string>()
+    for (const [digest, entry] of (this.#newest ??= this.#buildIndex())) {
+      const origin = entry.origins[entry.deleted.indexOf(digest)] ?? ''
+      if (origins?.has(origin) ?? origin.startsWith(ownerDigest)) owned.add(digest)
+    }
+    return owned
+  }
+
+  /** Returns the entries that end the marks with these digests, at most `MARKS_PER_WRITE`. */
+  entriesToEnd(digests: readonly string[]): readonly EntryChange[] {
+    return this.#toEntries(digests.map((digest) => ({ digest, isDeleted: false, origin: '' })))
+  }
+
+  #toEntries(changes: readonly DigestChange[]): readonly EntryChange[] {
+    const count = Math.min(Math.ceil(changes.length / MARKS_PER_SLOT), SLOTS_PER_WRITE)
     return Array.from({ length: count }, (_, i) => {
-      const part = due.slice(i * MARKS_PER_SLOT, (i + 1) * MARKS_PER_SLOT)
-      const digests = (wanted: boolean): readonly string[] =>
-        part.filter(({ isDeleted }) => isDeleted === wanted).map(({ subject }) => digestOf(subject))
-      const entry = { number: ++this.#lastNumber, deleted: digests(true), imported: digests(false) }
+      const part = changes.slice(i * MARKS_PER_SLOT, (i + 1) * MARKS_PER_SLOT)
+      const marked = part.filter(({ isDeleted }) => isDeleted)
+      const entry: MarkEntry = {
+        number: ++this.#lastNumber,
+        deleted: marked.map(({ digest }) => digest),
+        imported: part.filter(({ isDeleted }) => !isDeleted).map(({ digest }) => digest),
+        origins: marked.map(({ origin }) => origin),
+      }
       return { key: this.prefix + (entry.number % MARK_SLOTS), value: JSON.stringify(entry) }
     })
   }
 
   read({ key, value }: EntryChange): ReadSlot {
     if (value === undefined) return { key, entry: undefined }
-    const { number, deleted, imported } = parseRecordJson(value)
-    const lists = { deleted: asStrings(deleted), imported: asStrings(imported) }
+    const { number, deleted, imported, origins = [] } = parseRecordJson(value)
+    const lists = {
+      deleted: asStrings(deleted),
+      imported: asStrings(imported),
+      origins: asStrings(origins),
+    }
     return { key, entry: { number: requireNumber(number), ...lists } }
   }
 
@@ -115,6 +170,6 @@ function listDigests(entry: MarkEntry | undefined): readonly string[] {
   return entry === undefined ? [] : [...entry.deleted, ...entry.imported]
 }
 
-function digestOf(subject: string): string {
+export function digestOf(subject: string): string {
   return sha256(subject).subarray(0, DIGEST_BYTES).toHex()
 }

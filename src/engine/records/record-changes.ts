@@ -2,6 +2,7 @@ import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
 import {
+  findPrunedMarks,
   listEditMarks,
   listImportMarks,
   markSubjectOf,
@@ -115,7 +116,7 @@ interface RecordChangesDeps extends AliasGuardDeps {
   readonly writer: RecordWriter
   readonly lock: RecordLock
   readonly guard: Guard
-  readonly deletionMarks: Pick<DeletionMarks, 'has'>
+  readonly deletionMarks: Pick<DeletionMarks, 'has' | 'findOwned'>
   readonly keys: Pick<ZoneKeys, 'leaveZone' | 'hasKeyFor'>
   readonly durable: Pick<StoreClient, 'afterSync'>
   readonly clock: Pick<EngineClock, 'now' | 'after'>
@@ -284,12 +285,13 @@ export class RecordChanges {
     grant: Grant<WriteRecords>,
     request: ImportInput & ImportOptions & WriteOptions,
   ): Promise<ImportOutcome> {
-    const { store, keys, recordsMax, createBudget, deletionMarks } = this.#deps
+    const { store, writer, keys, recordsMax, createBudget, deletionMarks } = this.#deps
     const wasDeleted = (name: string, type: number): boolean =>
       deletionMarks.has(markSubjectOf(name, type))
     const rules = this.#rulesFor(grant)
     let facts: Omit<ImportOutcome, keyof RecordOutcome> | undefined
     let imported: ReadonlySet<string> = new Set()
+    let prunedMarks: readonly string[] = []
     function* plan(): Generator<undefined, RecordDraft> {
       const content = yield* readImport(request, { recordsMax, budget: createBudget() })
       const context = { ...rules, ...store.zoneContext, mayChangeZones: grant.isAdmin, wasDeleted }
@@ -297,6 +299,8 @@ export class RecordChanges {
       for (const [apex, { file, line }] of request.owner === undefined ? [] : content.zones) {
         if (keys.hasKeyFor(apex) || file.hasLeases) file.note(line, `${apex} ${OWNED_LEASES}`)
       }
+      if (request.isPrune === true && request.owner !== undefined)
+        prunedMarks = yield* findPrunedMarks(deletionMarks, content, request.owner)
       const { files } = content
       const skippedLines = files.reduce((sum, file) => sum + file.skippedLines, 0)
       const keptEdits = files.reduce((sum, file) => sum + file.keptEdits, 0)
@@ -309,6 +313,7 @@ export class RecordChanges {
       checkName: (draft, name) => checkChange(draft, name, { ...rules, imported }),
       listMarks: listImportMarks,
     })
+    if (request.isDryRun !== true) await writer.endMarks(grant, prunedMarks)
     return { format: 'zone', skippedLines: 0, keptEdits: 0, notes: [], ...facts, ...outcome }
   }
 

@@ -1,7 +1,11 @@
 import { draftBatch, type PlanStep } from '../../core/dns/stored/batches.ts'
 import type { RecordDraft } from '../../core/dns/stored/draft.ts'
 import { DNS_PREFIX } from '../../core/dns/stored/storage-format.ts'
-import type { DeletionMarks, MarkChange } from '../../core/store/deletion-marks.ts'
+import {
+  MARKS_PER_WRITE,
+  type DeletionMarks,
+  type MarkChange,
+} from '../../core/store/deletion-marks.ts'
 import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
@@ -96,6 +100,18 @@ export class RecordWriter {
     const failure = store.table?.failure
     if (failure === undefined || draft.growth.length <= 0) return draft
     throw new CapacityError(`the change is stored, but this member cannot serve it: ${failure}`)
+  }
+
+  /** Ends the deletion marks with these digests, in as many writes as that needs. */
+  async endMarks(grant: Grant<Action>, digests: readonly string[]): Promise<void> {
+    const { durable, deletionMarks } = this.#deps
+    for (let from = 0; from < digests.length; from += MARKS_PER_WRITE) {
+      const part = digests.slice(from, from + MARKS_PER_WRITE)
+      await durable.write(grant, () => ({
+        changes: deletionMarks.entriesToEnd(part),
+        outcome: undefined,
+      }))
+    }
   }
 
   /** Writes a plan of any size, in as many writes as it needs. */

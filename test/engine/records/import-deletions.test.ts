@@ -38,6 +38,41 @@ test('a set that an import has restored and pruned can be imported again', async
   expect(await site.import(HOSTS, options)).toMatchObject({ keptEdits: 0, counts: { added: 1 } })
 })
 
+const WITHOUT_B = '10.0.0.1 a.lan'
+const PRUNE = { owner: 'git', isPrune: true }
+
+test.each([
+  ['ends once the line has left the pruned file', WITHOUT_B, PRUNE, 0],
+  ['lasts while the file has the line', HOSTS, PRUNE, 1],
+  ['outlasts a dry run', WITHOUT_B, { ...PRUNE, isDryRun: true }, 1],
+  ['outlasts an import of a part, without pruning', WITHOUT_B, { owner: 'git' }, 1],
+  ["outlasts another owner's import", '10.0.0.3 c.lan', { ...PRUNE, owner: 'other' }, 1],
+])('the mark of a deletion %s', async (_, text, options, keptEdits) => {
+  const store = new MemoryStore()
+  const first = await Site.start({ store })
+  await first.import(HOSTS, PRUNE)
+  await first.run('delete b.lan')
+  await first.import(text, options)
+  const site = await Site.start({ store })
+  expect(await site.import(HOSTS, PRUNE)).toMatchObject({
+    keptEdits,
+    counts: { added: 1 - keptEdits },
+  })
+})
+
+test("a zone's file ends only the marks in that zone", async () => {
+  const site = await Site.start()
+  const zone = (apex: string, hosts: string): string =>
+    `$ORIGIN ${apex}.\n$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n${hosts}`
+  for (const apex of ['one', 'two']) {
+    await site.import(zone(`${apex}.lan`, 'b A 10.0.0.2'), PRUNE)
+    await site.run(`delete b.${apex}.lan`)
+  }
+  await site.import(zone('one.lan', ''), PRUNE)
+  expect(await site.import(zone('one.lan', 'b A 10.0.0.2'), PRUNE)).toMatchObject({ keptEdits: 0 })
+  expect(await site.import(zone('two.lan', 'b A 10.0.0.2'), PRUNE)).toMatchObject({ keptEdits: 1 })
+})
+
 test('a deleted set that was never imported is no obstacle', async () => {
   const site = await Site.start()
   await site.run('add b.lan 10.0.0.9')

@@ -1,6 +1,9 @@
 /** Decides which changes of record sets a later import must know of. See `deletion-marks.ts`. */
-import type { MarkChange } from '../../store/deletion-marks.ts'
+import { digestOf, type DeletionMarks, type MarkChange } from '../../store/deletion-marks.ts'
+import type { ImportContent } from './combine-files.ts'
 import type { RecordDraft } from './draft.ts'
+import { listSuffixes } from './names.ts'
+import { describesOnlyZones } from './plan-import.ts'
 import { findSet, isEditedSet, NAME_PREFIX, type RecordSet } from './storage-format.ts'
 
 export function markSubjectOf(name: string, type: number): string {
@@ -12,7 +15,32 @@ export function listEditMarks(draft: RecordDraft): readonly MarkChange[] {
   return draft
     .listChanges()
     .filter(({ before, after }) => before !== undefined && needsMark(before, after))
-    .map(({ name, type }) => ({ subject: markSubjectOf(name, type), isDeleted: true }))
+    .map(({ name, type, before }) => {
+      const zone = listSuffixes(name).find((apex) => draft.tree.zones.has(apex)) ?? ''
+      const origin = before?.owner === undefined ? undefined : { owner: before.owner, zone }
+      return { subject: markSubjectOf(name, type), isDeleted: true, origin }
+    })
+}
+
+/**
+ * Returns the digests of the marks that an import with `--prune` ends: those of the sets that it
+ * would have pruned, had nobody deleted them. If a file gets such a set again, the set is new.
+ */
+export function* findPrunedMarks(
+  marks: Pick<DeletionMarks, 'findOwned'>,
+  content: ImportContent,
+  owner: string,
+): Generator<undefined, readonly string[]> {
+  const left = marks.findOwned(
+    owner,
+    describesOnlyZones(content) ? content.zones.keys() : undefined,
+  )
+  for (const [name, sets] of content.names) {
+    if (left.size === 0) break
+    for (const { type } of sets) left.delete(digestOf(markSubjectOf(name, type)))
+    yield undefined
+  }
+  return [...left]
 }
 
 /** A set without an owner is marked at its first edit, after which it looks made by hand. */

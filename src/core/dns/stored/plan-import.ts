@@ -151,14 +151,19 @@ function checkSameZone(tree: RecordTree, apex: string, soa: string): void {
 }
 
 /** A file with an SOA describes only its zones, so one owner can have a file for each zone. */
+export function describesOnlyZones(content: ImportContent): boolean {
+  return (
+    content.zones.size > 0 &&
+    content.files.every(({ zones, names }) => zones.size > 0 || names.size === 0)
+  )
+}
+
 function* prune(
   draft: RecordDraft,
   content: ImportContent,
   { owner, isForce }: ImportOptions,
 ): Steps {
-  const isZonesOnly =
-    content.zones.size > 0 &&
-    content.files.every(({ zones, names }) => zones.size > 0 || names.size === 0)
+  const isZonesOnly = describesOnlyZones(content)
   // A file that was cut off by mistake would lose all its records.
   for (const file of content.files) {
     if (file.names.size + file.zones.size + file.skippedLines === 0)

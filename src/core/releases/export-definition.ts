@@ -1,6 +1,6 @@
 import { canonicalHost, formatAddress } from '../../kernel/address.ts'
 import { CairnError } from '../../kernel/errors.ts'
-import type { JsonObject } from '../../kernel/json.ts'
+import { asObject, type JsonObject } from '../../kernel/json.ts'
 import { findMetadataErrors } from '../routing/metadata-errors.ts'
 import { CHECK_PORT_KEY, parseCheckPort } from '../registry/check-port.ts'
 import { checkToJson, parseCheck } from '../registry/checkers/check-json.ts'
@@ -31,13 +31,26 @@ export interface ExportedDefinition {
   readonly omitted: readonly string[]
 }
 
+export interface CheckSecret {
+  /** The policy key of the check that has the secret. */
+  readonly check: string
+  /** `password`, or the name of a secret header in lower case. */
+  readonly kind: string
+  readonly value: string
+}
+
+/** Returns the name of a file that will hold the secret, or undefined if none will. */
+type SecretFileOf = (secret: CheckSecret) => string | undefined
+
 /**
  * Returns the JSON form of a service's policy and of its own persistent instances. If `owner` is
- * given, returns only that owner's part.
+ * given, returns only that owner's part. A check's secret is left out, or replaced by an option
+ * such as `password_file` if `fileOf` gives it a file.
  */
 export function exportDefinition(
   { settings, instances }: RegistryService,
   owner?: string,
+  fileOf?: SecretFileOf,
 ): ExportedDefinition {
   const claims = new Map(settings.owners?.find(({ name }) => name === owner)?.claims)
   const isIncluded = (key: string): boolean => owner === undefined || claims.has(key)
@@ -49,11 +62,23 @@ export function exportDefinition(
       omitted.push(`${policyName(key)}, which has options that are invalid in a file`)
       return undefined
     }
-    if ('password' in checker && checker.password !== '')
-      omitted.push(`the password of ${policyName(key)}`)
-    for (const [name] of headersOf(checker).filter(isSecretHeader))
-      omitted.push(`the value of the header ${name} of ${policyName(key)}`)
-    return json
+    const exported: Record<string, unknown> = { ...json }
+    if ('password' in checker && checker.password !== '') {
+      const file = fileOf?.({ check: key, kind: 'password', value: checker.password })
+      if (file === undefined) omitted.push(`the password of ${policyName(key)}`)
+      else exported['password_file'] = file
+    }
+    for (const [name, value] of headersOf(checker).filter(isSecretHeader)) {
+      const kind = name.toLowerCase()
+      const file = fileOf?.({ check: key, kind, value })
+      if (file === undefined) omitted.push(`the value of the header ${name} of ${policyName(key)}`)
+      else {
+        const headers = Object.entries(asObject(exported['headers']))
+        exported['headers'] = tableOf(headers.filter(([other]) => other !== name))
+        exported[`${kind}_file`] = file
+      }
+    }
+    return withoutUndefined(exported)
   }
   const listed = instances.list.filter((instance) => {
     if (instance.kind !== 'persistent' || instance.copiedFrom !== undefined) return false

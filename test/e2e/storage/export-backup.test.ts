@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { truncateSync } from 'node:fs'
+import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { sendRequest } from '../../support/send-request.ts'
@@ -37,4 +37,33 @@ test('services and configs are exported from a backup as its server would export
 
   truncateSync(join(folder, 'cairn.backup'), 10)
   expect((await saved('export')).stderr).toContain('is not a complete backup')
+})
+
+test("--secrets-dir lets the export of a backup restore the checks' secrets, without printing them", async () => {
+  const folder = makeDirectory()
+  await using server = await TestServer.start({}, folder)
+  const run = (line: string) => runCairn(line.split(' '), { folder })
+  const secrets = ['Bearer token-1', 'session=cookie-2', 'password-3']
+  const file = `[service.web]
+check = { type = "http", headers = { Authorization = "${secrets[0]}", cookie = "${secrets[1]}", Host = "web" } }
+[service.db.clusters.east]
+check = { type = "postgres", user = "monitor", password = "${secrets[2]}" }`
+  writeFileSync(join(folder, 'first.toml'), file)
+  expect(await run(`apply first.toml --server ${server.url}`)).toMatchObject({ code: 0 })
+  await run(`backup first.backup --server ${server.url}`)
+  const plain = await run('export --from-backup first.backup')
+  expect(plain.stderr).toContain('add --secrets-dir')
+
+  const { stdout, stderr } = await run('export --from-backup first.backup --secrets-dir secrets')
+  expect(stderr).toBe('')
+  for (const secret of secrets) expect(stdout + plain.stdout).not.toContain(secret)
+  const files = readdirSync(join(folder, 'secrets')).map((name) => join(folder, 'secrets', name))
+  expect(files.map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600, 0o600])
+
+  writeFileSync(join(folder, 'copy.toml'), `group = "COPY"\n${stdout}`)
+  expect(await run(`apply copy.toml --server ${server.url}`)).toMatchObject({ code: 0 })
+  await run(`backup second.backup --server ${server.url}`)
+  const lines = readFileSync(join(folder, 'second.backup'), 'utf8').split('\n')
+  const copies = lines.filter((line) => /^\["service\/[^"]*COPY/.test(line)).join()
+  for (const secret of secrets) expect(copies).toContain(secret)
 })

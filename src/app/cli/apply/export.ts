@@ -1,4 +1,4 @@
-import { exportDefinition } from '../../../core/releases/export-definition.ts'
+import { exportDefinition, type CheckSecret } from '../../../core/releases/export-definition.ts'
 import { displayName } from '../../../core/dns/display-name.ts'
 import { DEFAULT_GROUP, PUBLIC_NAMESPACE } from '../../../core/registry/ids.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -9,19 +9,28 @@ import type { ClientCommandContext } from '../command-types.ts'
 import { sanitizeForTerminal } from '../format-output.ts'
 import { fetchByDnsName, fetchServices, selectServices, type ServiceRow } from '../services/list.ts'
 import { formatDefinition, formatKey, formatPair } from './format-toml.ts'
+import { SecretFiles } from './secret-files.ts'
 import type { ExportArgs } from './usage.ts'
 
 /** The services in one request. Their names fit into its parameter at any length. */
 const BATCH = 400
+const LACKS_SECRETS =
+  'the export lacks the passwords and tokens of health checks; to restore those too, add --secrets-dir DIR'
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject
   readonly omitted: readonly string[]
+  /** The files that the definition names. Only a backup has secrets for them. */
+  readonly secretFiles?: SecretFiles | undefined
+  /** True if the backup has secrets of the service, and the command no directory for them. */
+  readonly lacksSecrets?: boolean
 }
 
 /** Runs `cairn export` and returns the exit code. */
 export async function runExport(args: ExportArgs, context: ClientCommandContext): Promise<number> {
   const backup = args.flags.get('from-backup')
+  if (backup === undefined && args.flags.has('secrets-dir'))
+    throw invalid('--secrets-dir needs --from-backup, because a server returns no secrets')
   const matches =
     backup === undefined
       ? await fetchDefinitions(args, context)
@@ -33,7 +42,11 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
     const subject = args.name === '' ? 'no service' : `no service that matches ${args.name}`
     throw new CairnError('not_found', `${subject} has policy or persistent instances to export`)
   }
-  context.write(formatFile(services))
+  const text = formatFile(services)
+  for (const { secretFiles } of services) secretFiles?.write()
+  context.write(text)
+  if (services.some(({ lacksSecrets }) => lacksSecrets))
+    context.writeStderr(`warning: ${LACKS_SECRETS}\n`)
   warnOfPartialMatches(args.name, matches, services, context)
   return 0
 }
@@ -74,11 +87,18 @@ async function readDefinitions(
     args.flags.get('identity'),
     { writeStderr },
   )
+  const directory = args.flags.get('secrets-dir')
   const rows = saved.map((each) => {
     const { namespace, group, name: service } = each.ref
-    const { definition, omitted } = exportDefinition(each, args.flags.get('owner'))
+    const secretFiles = directory === undefined ? undefined : new SecretFiles(directory, each.ref)
+    let lacksSecrets = false
+    const fileOf = (secret: CheckSecret): string | undefined => {
+      lacksSecrets = secretFiles === undefined
+      return secretFiles?.add(secret)
+    }
+    const { definition, omitted } = exportDefinition(each, args.flags.get('owner'), fileOf)
     const dns = `${displayName(each.ref)}.${zone}`.replace(/\.$/, '')
-    return { namespace, group, service, dns, definition, omitted }
+    return { namespace, group, service, dns, definition, omitted, secretFiles, lacksSecrets }
   })
   const matches = selectServices(rows, args)
   const name = args.name.toLowerCase().replace(/\.$/, '')

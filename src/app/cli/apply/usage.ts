@@ -59,7 +59,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
 `,
 })
 
-type ExportFlag = ScopeFlag | 'owner' | 'from-backup' | 'identity'
+type ExportFlag = ScopeFlag | 'owner' | 'from-backup' | 'identity' | 'secrets-dir'
 
 export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
   name: 'export',
@@ -74,6 +74,7 @@ export const EXPORT_USAGE: CommandUsage<string, ExportFlag> = defineCommand({
       'read this backup instead of a server; also for cairn config export',
     ),
     identity: valueFlag('KEYFILE', 'the private age key for an encrypted backup'),
+    'secrets-dir': valueFlag('DIR', "with --from-backup, save the checks' secrets there as files"),
   },
   notes: `  Prints the policy and the persistent instances in the format of cairn apply,
   without the secrets of checks. PATTERN is a DNS name or any part of a service

@@ -1,7 +1,7 @@
 /**
- * Plants a secret in each field that may hold one, and calls every route and command as each
- * built-in role. No secret may appear in their output, in the log or in a webhook's message. The
- * history is searched through its routes and commands.
+ * Plants a secret in each field that may hold one, and calls every route, gRPC request and command
+ * as each built-in role. No secret may appear in their output, in a push, in the log or in a
+ * webhook's message. The history is searched through its routes and commands.
  *
  * The routes come from the server's OpenAPI document, so a new one is covered at once. A new
  * command fails the test until it has a line in `COMMAND_LINES`, or a reason in `NOT_RUN`.
@@ -16,6 +16,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { COMMAND_NAMES, verbsOf } from '../../../src/app/cli/command-table.ts'
 import { readHostFacts } from '../../../src/app/host-facts.ts'
 import { listSettings } from '../../../src/app/settings/list.ts'
+import { GrpcClient } from '../../adapters/grpc/client.ts'
+import { host, REQUESTS } from '../../adapters/grpc/requests.ts'
 import { runBesideOthers } from '../../support/in-process.ts'
 import { sendRequest } from '../../support/send-request.ts'
 import { eventually, makeDirectory, TestServer } from '../../support/server.ts'
@@ -427,6 +429,55 @@ test.each(ROLES)(
     await inBatches(commands, role === 'admin' ? 1 : 25)
     search(EVENTS, await stopListening())
     expect(leaks).toEqual([])
+  },
+  TIMEOUT_MS,
+)
+
+/** Turns one request of every type to a service that holds secrets, and to the secret config. */
+function listGrpcRequests(serviceName: string): readonly (readonly [string, object])[] {
+  const instance = host(0, { ip: '127.0.0.1', port })
+  const config = { dataId: 'app', group: 'DEFAULT_GROUP', tenant: '' }
+  const subject = {
+    ...config,
+    serviceName,
+    instance,
+    instances: [instance],
+    healthyOnly: false,
+    configListenContexts: [{ ...config, md5: '' }],
+    groupKeyPattern: 'public>>*>>*',
+  }
+  // As over HTTP, only `web` gets a persistent instance.
+  return REQUESTS.filter(([type]) => serviceName === 'web' || !type.startsWith('Persistent')).map(
+    ([type, body]) => [type, { ...body, ...subject }],
+  )
+}
+
+test.each(ROLES)(
+  'no gRPC response or push shows %s a secret',
+  async (role) => {
+    await plant()
+    using client = new GrpcClient(server.grpc)
+    client.headers = { accessToken: keys.get(userOf(role)) ?? '' }
+    client.setUp()
+    await eventually(async () => {
+      expect((await client.request('HealthCheckRequest')).type).toBe('HealthCheckResponse')
+    })
+    const requests = SERVICES.flatMap(listGrpcRequests)
+    const responses: object[] = []
+    // The writes follow the reads, so that the subscriptions get pushes.
+    for (const isWrite of [false, true]) {
+      const part = requests.filter(([type]) => /Instance|Publish|Remove/.test(type) === isWrite)
+      responses.push(...(await Promise.all(part.map(([type, body]) => client.request(type, body)))))
+    }
+    await succeed(`service set web check=http,authorization_file=other.token`)
+    await plant()
+    const received = (): string => JSON.stringify([responses, client.pushes])
+    if (role !== 'metrics') {
+      // The requests have reached the config and the service, and were not all rejected.
+      expect(received()).toContain(CONFIG_SECRET)
+      await eventually(() => expect(JSON.stringify(client.pushes)).toContain('@@web'))
+    } else expect(received()).not.toContain(CONFIG_SECRET)
+    expect(findSecrets(received())).toEqual([])
   },
   TIMEOUT_MS,
 )

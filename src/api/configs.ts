@@ -204,11 +204,11 @@ export interface ConfigVersionResponse extends ConfigVersion {
   readonly encryptedDataKey: string | undefined
 }
 
-export interface ArchiveCheckResponse {
-  /** The configs that cannot be published, in the order of the archive. */
+export interface ImportCheckResponse {
+  /** The entries that cannot be written, in the order of the request. */
   readonly invalid: readonly {
-    readonly group: string
-    readonly dataId: string
+    /** The entry's position in the request, from 0. */
+    readonly index: number
     readonly reason: string
   }[]
 }

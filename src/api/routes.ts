@@ -350,10 +350,10 @@ export interface ApiRoutes {
     params: p.Config & { number?: p.Integer }
     response: configs.ConfigVersionResponse
   }
-  'POST /configs/check-archive': {
+  'POST /import/check': {
     params: p.InNamespace & { force?: boolean }
     parts: 'file'
-    response: configs.ArchiveCheckResponse
+    response: configs.ImportCheckResponse
   }
   'POST /configs/unpack': { params: p.InNamespace; parts: 'file'; response: configs.UnpackResponse }
   'POST /configs/export': {

@@ -198,8 +198,10 @@ test('the routes without a documented example respond as described', async () =>
   const { payload } = await fixture.server.inject({ method: 'POST', url, payload: form })
   expect(JSON.parse(payload)).toMatchObject({ configs: [{ name: 'a' }] })
   checkAgainstSchema(`POST ${url}`, 'response', payload)
-  const checkUrl = '/cairn/v1/configs/check-archive'
+  const checkUrl = '/cairn/v1/import/check'
+  form.set('file', new Blob([JSON.stringify([{ kind: 'services', form: {} }])]))
   const checked = await fixture.server.inject({ method: 'POST', url: checkUrl, payload: form })
+  expect(JSON.parse(checked.payload)).toMatchObject({ invalid: [{ index: 0 }] })
   checkAgainstSchema(`POST ${checkUrl}`, 'response', checked.payload)
 })
 

@@ -71,7 +71,7 @@ const ACROSS_NAMESPACES =
 
 /** Routes that parse the body before authorizing, and so return 400 without a valid one. */
 const WITH_BODY = new Set([
-  'POST /cairn/v1/configs/check-archive',
+  'POST /cairn/v1/import/check',
   'POST /cairn/v1/configs/unpack',
   'PUT /cairn/v1/service/weights',
   'PUT /cairn/v1/service/metadata',

@@ -1,11 +1,12 @@
 import { Readable } from 'node:stream'
-import type { ArchiveCheckResponse, UnpackResponse } from '../../../api/configs.ts'
+import type { UnpackResponse } from '../../../api/configs.ts'
 import type { ExportedConfig, ConfigArchiveContents } from '../../../core/config/exported-config.ts'
-import { booleanParam, optionalParam } from '../../../core/nacos/params.ts'
+import { optionalParam } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { md5 } from '../../../kernel/hash.ts'
 import { ArchiveLock } from './archive-lock.ts'
+import { importCheckEndpoint } from './import-check.ts'
 import { exportConfigsEndpoint } from './import-export.ts'
 import { CONFIG_V3 } from './api-version.ts'
 import { apiEndpoint, type AnyEndpoint } from '../endpoint.ts'
@@ -13,14 +14,14 @@ import type { HttpDeps } from '../dependencies.ts'
 import { rawJsonReply } from '../messages/send.ts'
 
 /**
- * Returns the `/cairn/v1` endpoints that export configs as a ZIP archive and list or check the
- * contents of an uploaded archive.
+ * Returns the `/cairn/v1` endpoints that export configs as a ZIP archive, list the contents of an
+ * uploaded archive, and check an import.
  */
 export function archiveEndpoints(deps: HttpDeps): readonly AnyEndpoint[] {
   // POST, because a form can hold more IDs than a URL.
   return [
     unpackEndpoint(deps),
-    checkEndpoint(deps),
+    importCheckEndpoint(deps),
     exportConfigsEndpoint(deps, 'POST /configs/export', CONFIG_V3),
   ]
 }
@@ -48,27 +49,6 @@ function unpackEndpoint({ archives, limits, clock }: HttpDeps): AnyEndpoint {
         lock[Symbol.dispose]()
         throw error
       }
-    },
-  })
-}
-
-/** Returns the endpoint that names the configs of an archive that cannot be published. */
-function checkEndpoint({ archives, copies, limits }: HttpDeps): AnyEndpoint {
-  return apiEndpoint({
-    route: 'POST /configs/check-archive',
-    bytesMax: limits.bodyBytesMax,
-    parse: (request) => ({
-      namespace: parseNamespaceId(optionalParam(request.params, 'namespaceId')),
-      keepsValid: !booleanParam(request.params, 'force', false),
-      file: request.parts().get('file'),
-    }),
-    access: ({ namespace }) => ({ action: 'write_configs', namespace }),
-    async handle({ file, keepsValid }, grant) {
-      using _lock = ArchiveLock.acquire()
-      const { configs } = await archives.unpack(requireFile(file))
-      const invalid = await copies.findInvalid(grant, configs, keepsValid)
-      const body = JSON.stringify({ invalid } satisfies ArchiveCheckResponse)
-      return { ...rawJsonReply(body), body }
     },
   })
 }

@@ -35,9 +35,8 @@ import {
   warnOfServiceSurplus,
 } from './surplus.ts'
 import { checkCopyable, findAliasWarnings } from './cairn-source.ts'
-import { describeRefusal } from '../../../core/config/exported-config.ts'
+import { EntryCheck, type PlannedEntry } from './check-entries.ts'
 import { invalidEntriesError } from '../config/invalid-entries.ts'
-import type { ArchiveCheckResponse } from '../../../api/configs.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 
 /** The number of items that are compared and written concurrently. */
@@ -61,6 +60,15 @@ const CALLS: Readonly<
 
 type Job = () => Promise<void>
 
+type SourceService = Awaited<ReturnType<NacosReadApi['service']>>
+
+/** What the source has in a namespace. An entry lacks its value if it is gone or unreadable. */
+interface SourceNamespace {
+  readonly tally: NamespaceTally
+  readonly configs: ReadonlyMap<RemoteConfigName, Form | undefined>
+  readonly services: ReadonlyMap<ServiceTally, SourceService>
+}
+
 const DECRYPTED =
   'is stored without a data key, and as plain text if Nacos exported it. ' +
   'Clients with the encryption plugin cannot read it: import it with --url'
@@ -75,7 +83,7 @@ const PARTIAL = 'The import is partial. Run the same command again to copy the r
  * copies only the differences.
  */
 export async function runImport(
-  { from, isJson, isForced }: ImportArgs,
+  { from, isJson, isForced, skipsInvalid }: ImportArgs,
   context: Pick<ClientCommandContext, 'url' | 'servers' | 'write' | 'waitForSignal'>,
   progress: Progress,
 ): Promise<number> {
@@ -89,7 +97,7 @@ export async function runImport(
     errorWithAdvice,
     requests.signal,
   )
-  const importer = new Importer(target, progress, isForced)
+  const importer = new Importer(target, progress, { isForced, skipsInvalid })
   const { report } = importer
   using resources = new DisposableStack()
   // The sockets and timers of the gRPC client do not keep the process alive.
@@ -133,6 +141,10 @@ export async function runImport(
   return report.isComplete ? 0 : 1
 }
 
+/**
+ * An import reads all entries from the source, has the server check them, and only then writes. So
+ * it holds the source's contents in memory, and writes exactly what has been checked.
+ */
 class Importer {
   readonly report = new ImportReport()
   /** The source server, if it is another Cairn. */
@@ -143,8 +155,16 @@ class Importer {
   /** The parameters with which the server tells the import's writes from edits. */
   readonly #marks: Form
   readonly #isForced: boolean
+  readonly #skipsInvalid: boolean
+  readonly #check: EntryCheck
 
-  constructor(server: NacosHttpSession, progress: Progress, isForced: boolean) {
+  constructor(
+    server: NacosHttpSession,
+    progress: Progress,
+    { isForced, skipsInvalid }: Pick<ImportArgs, 'isForced' | 'skipsInvalid'>,
+  ) {
+    this.#skipsInvalid = skipsInvalid
+    this.#check = new EntryCheck(server, this.report, isForced)
     this.#marks = { cairnImport: 'true', force: String(isForced) }
     this.#isForced = isForced
     this.#server = server
@@ -168,36 +188,31 @@ class Importer {
     if (ids.length === 0) {
       throw new CairnError('not_found', 'the server cannot list its namespaces: use --namespace')
     }
+    const namespaces: SourceNamespace[] = []
+    for (const id of ids) {
+      const read = await this.#readNamespace(source, id, queryContent)
+      namespaces.push(read)
+      await this.#check.check(id, listEntries(read, sourceNamespaces))
+    }
+    this.#refuseInvalid()
     await this.#addNamespaces(ids, sourceNamespaces)
     const warnings = this.cairnSource && (await findAliasWarnings(this.cairnSource, ids))
     for (const warning of warnings ?? []) this.report.warn(warning)
     const jobs: Job[] = []
-    const tallies: NamespaceTally[] = []
-    for (const id of ids) {
-      // The pages of a list that is changing can repeat an entry.
-      const configs = distinct(
-        await source.configNames(id),
-        (name) => `${name.group}/${name.dataId}`,
-      )
-      const serviceCount = await source.countServices(id)
-      const services = distinct(await source.services(id), (name) => name.serviceName).map(
-        (listed) => ({ listed, outcome: undefined, persistent: 0, ephemeral: 0, imported: 0 }),
-      )
-      const tally: NamespaceTally = { id, serviceCount, services, importedConfigs: 0 }
-      tallies.push(tally)
-      await this.#warnOfSurplus(tally, configs)
-      this.#progress.add(configs.length + services.length)
-      for (const name of configs) {
+    for (const { tally, configs, services } of namespaces) {
+      if (!this.#check.hasFailed('namespaces', tally.id))
+        await this.#warnOfSurplus(tally, [...configs.keys()])
+      for (const [name, form] of configs) {
         jobs.push(async () => {
-          const read = (): Promise<Form | undefined> => source.config(name, queryContent)
-          if (await this.#copyConfig(name, read)) tally.importedConfigs++
+          if (await this.#copyConfig(name, form)) tally.importedConfigs++
           await reportGray(name)
         })
       }
-      for (const service of services) jobs.push(() => this.#copyService(source, service))
+      for (const [service, desired] of services)
+        jobs.push(() => this.#copyService(service, desired))
     }
     await this.#run(jobs)
-    for (const tally of tallies) await verifyNamespace(source, tally, this.report)
+    for (const { tally } of namespaces) await verifyNamespace(source, tally, this.report)
     if (requestedIds !== undefined) return
     for (const { namespace = '' } of (await this.#target.namespaces()) ?? []) {
       if (!ids.includes(namespace))
@@ -205,14 +220,51 @@ class Importer {
     }
   }
 
+  async #readNamespace(
+    source: NacosReadApi,
+    id: string,
+    queryContent: QueryContent,
+  ): Promise<SourceNamespace> {
+    // The pages of a list that is changing can repeat an entry.
+    const names = distinct(await source.configNames(id), configPathOf)
+    const serviceCount = await source.countServices(id)
+    const tallies: readonly ServiceTally[] = distinct(
+      await source.services(id),
+      (name) => name.serviceName,
+    ).map((listed) => ({ listed, outcome: undefined, persistent: 0, ephemeral: 0, imported: 0 }))
+    this.#progress.add(names.length + tallies.length)
+    // The maps get their keys first, so that they keep the order of the lists.
+    const configs = new Map<RemoteConfigName, Form | undefined>(names.map((n) => [n, undefined]))
+    const services = new Map<ServiceTally, SourceService>(tallies.map((t) => [t, undefined]))
+    await forEachConcurrent(names, CONCURRENCY, async (name) => {
+      const read = (): Promise<Form | undefined> => source.config(name, queryContent)
+      configs.set(name, await this.#check.read('configs', configPathOf(name), read))
+    })
+    await forEachConcurrent(tallies, CONCURRENCY, async (tally) => {
+      const { namespaceId, serviceName } = tally.listed
+      await this.#check.read('services', servicePathOf(tally), async () => {
+        const service = await source.service({ namespaceId, serviceName })
+        services.set(tally, service)
+        if (service !== undefined && this.cairnSource !== undefined)
+          await checkCopyable(this.cairnSource, { namespaceId, serviceName })
+      })
+    })
+    return { tally: { id, serviceCount, services: tallies, importedConfigs: 0 }, configs, services }
+  }
+
+  /** Throws if entries have failed the check, unless the user has chosen to skip those. */
+  #refuseInvalid(): void {
+    const { refusal } = this.#check
+    if (refusal !== undefined && !this.#skipsInvalid) throw invalidEntriesError(refusal)
+  }
+
   /** Warns about the configs and services of a namespace that the source does not list. */
   async #warnOfSurplus(
     { id, services }: NamespaceTally,
     configs: readonly RemoteConfigName[],
   ): Promise<void> {
-    const pathOf = ({ group, dataId }: RemoteConfigName): string => `${id}/${group}/${dataId}`
-    const existing = new Set((await this.#target.configNames(id)).map(pathOf))
-    for (const path of existing.difference(new Set(configs.map(pathOf)))) {
+    const existing = new Set((await this.#target.configNames(id)).map(configPathOf))
+    for (const path of existing.difference(new Set(configs.map(configPathOf)))) {
       this.report.warnOfSurplus(`config ${path}`, 'the console')
     }
     const names = new Set((await this.#target.services(id)).map(({ serviceName }) => serviceName))
@@ -223,54 +275,31 @@ class Importer {
     })
   }
 
-  /** Asks the server which configs of an archive it would refuse. */
-  async #findInvalid(
-    archive: Uint8Array,
-    namespaceId: string,
-  ): Promise<ArchiveCheckResponse['invalid']> {
-    const query = { namespaceId, force: String(this.#isForced) }
-    try {
-      return (await this.#server.upload('POST /configs/check-archive', query, archive)).invalid
-    } catch (error) {
-      // Release 0.12.0 lacks the route, and an archive can exceed the limit of one request.
-      const isUncheckable =
-        error instanceof CairnError && ['not_found', 'too_large'].includes(error.code)
-      if (!isUncheckable) throw error
-      this.report.warn(`the server could not check the archive before the import: ${error.message}`)
-      return []
-    }
-  }
-
-  async addArchive({ file, namespace, skipsInvalid }: Archive): Promise<void> {
-    const archive = readBytes(file)
-    const { configs: all, others } = await unpackConfigs(archive)
-    const rejected = await this.#findInvalid(archive, namespace)
-    if (rejected.length > 0 && !skipsInvalid) throw invalidEntriesError(describeRefusal(rejected))
-    for (const { group, dataId, reason } of rejected)
-      this.report.reject('configs', `${namespace}/${group}/${dataId}`, reason)
-    const rejectedNames = new Set(rejected.map(({ group, dataId }) => `${group}/${dataId}`))
-    const configs = all.filter(({ group, dataId }) => !rejectedNames.has(`${group}/${dataId}`))
+  async addArchive({ file, namespace }: Archive): Promise<void> {
+    const { configs, others } = await unpackConfigs(readBytes(file))
+    const forms = configs.map(({ app, description, labels, ...config }) => ({
+      tenant: namespace,
+      ...config,
+      ...(app !== undefined && { appName: app }),
+      ...(description !== undefined && { desc: description }),
+      ...(labels !== undefined && { config_tags: labels.toSorted().join(',') }),
+    }))
+    await this.#check.check(
+      namespace,
+      forms.map((form) => ({ kind: 'configs', label: configPathOf(form), form })),
+    )
+    this.#refuseInvalid()
     const unreadable = others.filter((name) => !isDesktopFile(name))
     for (const name of unreadable) this.report.reject('configs', name, whyLeftOut(name))
     await this.#addNamespaces([namespace], [])
-    this.#progress.add(configs.length)
+    this.#progress.add(forms.length)
     let imported = 0
     await this.#run(
-      configs.map(({ app, description, labels, ...config }) => {
-        const tags = labels === undefined ? {} : { config_tags: labels.toSorted().join(',') }
-        const form = {
-          tenant: namespace,
-          ...config,
-          ...(app !== undefined && { appName: app }),
-          ...(description !== undefined && { desc: description }),
-          ...tags,
-        }
-        return async () => {
-          if (await this.#copyConfig(form, () => Promise.resolve(form))) imported++
-        }
+      forms.map((form) => async () => {
+        if (await this.#copyConfig(form, form)) imported++
       }),
     )
-    this.report.compare('configs', file, { source: all.length + unreadable.length, imported })
+    this.report.compare('configs', file, { source: forms.length + unreadable.length, imported })
   }
 
   async #addNamespaces(ids: readonly string[], sourceNamespaces: readonly Form[]): Promise<void> {
@@ -296,15 +325,12 @@ class Importer {
    * Copies one config to the destination server. Returns true if the destination has the config
    * afterwards, or keeps an edit of it.
    */
-  async #copyConfig(
-    name: RemoteConfigName,
-    read: () => Promise<Form | undefined>,
-  ): Promise<boolean> {
+  async #copyConfig(name: RemoteConfigName, desired: Form | undefined): Promise<boolean> {
     const { tenant, group, dataId } = name
-    const path = [tenant, group, dataId].join('/')
+    const path = configPathOf(name)
     let isListed = false
     const isDone = await this.report.attempt('configs', path, async () => {
-      const desired = await read()
+      this.#check.throwIfFailed('configs', path)
       // The config was deleted after it was listed.
       if (desired === undefined) return
       const existing = await this.#target.config({ tenant, group, dataId })
@@ -325,13 +351,13 @@ class Importer {
     return isDone && isListed
   }
 
-  async #copyService(source: NacosReadApi, tally: ServiceTally): Promise<void> {
+  async #copyService(tally: ServiceTally, desired: SourceService): Promise<void> {
     const { namespaceId, serviceName } = tally.listed
     const name = { namespaceId, serviceName }
-    const path = `${namespaceId}/${serviceName}`
+    const path = servicePathOf(tally)
     await this.report.attempt('services', path, async () => {
-      const desired = await source.service(name)
       if (desired === undefined) {
+        this.#check.throwIfFailed('services', path)
         tally.outcome = 'skipped'
         return
       }
@@ -342,7 +368,7 @@ class Importer {
       if (ephemeralCount > 0) this.report.skipEphemeral(path, ephemeralCount)
       for (const address of listWithdrawnEphemeral(desired.hosts))
         this.report.warnOfWithdrawn(path, address)
-      if (this.cairnSource !== undefined) await checkCopyable(this.cairnSource, name)
+      this.#check.throwIfFailed('services', path)
       const copied = isDeclared(desired) || instances.length > 0 ? desired : undefined
       const existing = await this.#target.service(name)
       if (existing !== undefined) warnOfServiceSurplus(path, existing, copied, this.report)
@@ -455,6 +481,40 @@ class Importer {
       this.#progress.step()
     })
   }
+}
+
+function configPathOf({ tenant, group, dataId }: RemoteConfigName): string {
+  return `${tenant}/${group}/${dataId}`
+}
+
+function servicePathOf({ listed }: ServiceTally): string {
+  return `${listed.namespaceId}/${listed.serviceName}`
+}
+
+/** Lists the writes that would copy a namespace. `listed` has the source's namespaces. */
+function listEntries(
+  { tally: { id }, configs, services }: SourceNamespace,
+  listed: readonly Form[],
+): readonly PlannedEntry[] {
+  const entries: PlannedEntry[] = []
+  // The public namespace always exists.
+  if (id !== '') {
+    const form =
+      listed.find(({ namespace }) => namespace === id) ?? namespaceForm({ namespace: id })
+    entries.push({ kind: 'namespaces', label: id, form })
+  }
+  for (const [name, form] of configs)
+    if (form !== undefined) entries.push({ kind: 'configs', label: configPathOf(name), form })
+  for (const [tally, service] of services) {
+    if (service === undefined) continue
+    const path = servicePathOf(tally)
+    entries.push({ kind: 'services', label: path, form: service.settings })
+    for (const form of service.clusters.filter(hasChecks))
+      entries.push({ kind: 'clusters', label: `${path} ${form['clusterName']}`, form })
+    for (const form of service.instances)
+      entries.push({ kind: 'instances', label: `${path} ${instanceLabel(form)}`, form })
+  }
+  return entries
 }
 
 function isSubset(desired: Form, existing: Form): boolean {

@@ -45,7 +45,7 @@ export const IMPORT_USAGE: CommandUsage<'nacos', ImportFlag> = defineCommand({
     ),
     namespace: valueFlag('A,B', 'import only these namespaces; with --zip, the target namespace'),
     force: switchFlag('also overwrite what has been changed in Cairn'),
-    'skip-invalid': switchFlag('with --zip, import the other configs if some are invalid'),
+    'skip-invalid': switchFlag('import the other entries if some are invalid'),
     ...GRPC_FLAGS,
     ...OUTPUT_FLAG,
   },
@@ -64,6 +64,8 @@ export interface ImportArgs {
   readonly isJson: boolean
   /** True to overwrite what has been changed in Cairn. */
   readonly isForced: boolean
+  /** True to import the other entries if some are invalid. */
+  readonly skipsInvalid: boolean
 }
 
 interface NacosServer {
@@ -82,8 +84,6 @@ interface NacosServer {
 export interface Archive {
   readonly kind: 'archive'
   readonly file: string
-  /** True to import the other configs if some are invalid. */
-  readonly skipsInvalid: boolean
   /** The namespace to import into. An archive does not record its source namespace. */
   readonly namespace: string
 }
@@ -102,18 +102,15 @@ export function parseImportCommand(
   if (typeof args === 'string') return args
   const isJson = args.output === 'json'
   const isForced = isOn(flags, 'force')
+  const skipsInvalid = isOn(flags, 'skip-invalid')
   const namespace = flags.get('namespace')
   if (/^(?:jdbc:|mysql:)|\.sql(?:\.gz)?$/i.test(url)) return `--url: ${SQL_DUMP_ADVICE}`
   if (url === '') {
     return {
       isJson,
       isForced,
-      from: {
-        kind: 'archive',
-        file,
-        skipsInvalid: isOn(flags, 'skip-invalid'),
-        namespace: toTenantId(namespace ?? ''),
-      },
+      skipsInvalid,
+      from: { kind: 'archive', file, namespace: toTenantId(namespace ?? '') },
     }
   }
   const serverUrl = parseServerUrl(url)
@@ -130,6 +127,7 @@ export function parseImportCommand(
   return {
     isJson,
     isForced,
+    skipsInvalid,
     from: {
       kind: 'server',
       url: serverUrl,

@@ -33,7 +33,9 @@ test.each([
   await using target = await ImportTarget.start()
   await source.text(REGISTER)
   expect(await source.request(request)).toMatchObject({ status: 200 })
-  const { result, output } = await target.run(await flagsFor(source))
+  const flags = await flagsFor(source)
+  expect(String((await target.run(flags)).result)).toContain('nothing was imported')
+  const { result, output } = await target.run({ ...flags, 'skip-invalid': 'true' })
   expect(result).toBe(1)
   expect(output).toContain(
     `cannot copy ${what}. To move from one Cairn to another, use cairn backup`,

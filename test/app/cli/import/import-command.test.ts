@@ -59,7 +59,7 @@ describe.each([2, 3] as const)('Nacos %i', (version) => {
     configs.set('dev/G/odd', { content: 'other', type: 'unheard-of' })
     configs.set('dev/G/ä', { content: 'x' })
     const flags = { url: await nacos.listen(), ...LOGIN }
-    const first = await importNacos(flags)
+    const first = await importNacos({ ...flags, 'skip-invalid': 'true' })
     expect(first).toMatchObject({ code: 1, refused: [{ what: 'config dev/G/ä' }] })
     expect(first.imported).toEqual([
       counts('namespaces', 1, 0, 0),

@@ -189,11 +189,12 @@ describe('encrypted configs', () => {
   const name = { tenant: '', ...CIPHER }
   const decrypted = { content: SECRET.plainText, md5: md5(SECRET.content) }
 
-  test('a config whose ciphertext cannot be read is refused, and the rest is imported', async () => {
+  test('a config whose ciphertext cannot be read stops the import, unless it is skipped', async () => {
     await using nacos = new FakeNacos(2)
     nacos.contents.configs.set('/G/cipher-aes-db', SECRET).set('/G/cipher-raw', { content: 'x' })
     const url = await nacos.listenWithGrpc({ resultCode: 500, errorCode: 403, message: 'denied' })
-    expect(await runJson({ url })).toMatchObject({
+    expect(String((await run({ url })).result)).toMatch(/cipher-aes-db: .*gRPC.*\nnothing was/)
+    expect(await runJson({ url, 'skip-invalid': 'true' })).toMatchObject({
       result: 1,
       refused: [{ what: 'config /G/cipher-aes-db', why: containing('gRPC') }],
       missing: [{ what: 'configs', missing: 1 }],
@@ -262,13 +263,29 @@ test('LDAP users get no password, and other default passwords are reported', asy
   ])
 })
 
+test('an import that is interrupted while it reads the source has written nothing', async () => {
+  await using nacos = new FakeNacos(2)
+  nacos.contents.configs.set('/G/a', { content: 'x' }).set('dev/G/b', { content: 'x' })
+  nacos.intercept = (url, response) => {
+    const isLast = url.includes('dataId=b')
+    if (isLast) response.destroy()
+    return isLast
+  }
+  const outcome = await run({ url: await nacos.listen() })
+  expect(outcome).toMatchObject({ result: { code: 'unavailable' }, output: '' })
+  expect((await target.request('GET /nacos/v1/cs/configs?group=G&dataId=a')).status).toBe(404)
+})
+
 test.each(['signal', 'source dies', 'source dies mid-response', 'target dies'] as const)(
   'an interrupted import reports that it is partial: %s',
   async (fault) => {
     await using nacos = new FakeNacos(2)
     nacos.contents.configs.set('/G/a', { content: 'x' })
+    let hasWritten = false
     nacos.intercept = (url, response) => {
-      if (!url.includes('show=all')) return false
+      // The import asks for a config's beta release once it has written the config.
+      hasWritten ||= url.includes('beta=true')
+      if (!hasWritten) return false
       if (fault === 'signal') cairn.signal.resolve(true)
       else if (fault === 'source dies') response.destroy()
       else if (fault === 'source dies mid-response') response.write('{', () => response.destroy())

@@ -1,5 +1,6 @@
 import { runImport } from '../../../../src/app/cli/import/run.ts'
 import { parseImportCommand } from '../../../../src/app/cli/import/usage.ts'
+import type { ContentChecks } from '../../../../src/engine/ports.ts'
 import { ignore } from '../../../../src/kernel/errors.ts'
 import { HttpFixture } from '../../../adapters/http/fixture.ts'
 
@@ -13,13 +14,18 @@ type Flags = Readonly<Record<string, string>>
 
 /** An in-process Cairn to run `cairn import nacos` against. */
 export class ImportTarget implements AsyncDisposable {
-  readonly http: HttpFixture = new HttpFixture()
+  readonly http: HttpFixture
   /** Resolve it to interrupt the import. */
   readonly signal: PromiseWithResolvers<true> = Promise.withResolvers()
   #url = ''
 
-  static async start(): Promise<ImportTarget> {
-    const target = new ImportTarget()
+  private constructor(checks: ContentChecks | undefined) {
+    this.http = new HttpFixture({}, undefined, undefined, undefined, checks)
+  }
+
+  /** Without `checks`, the server finds no syntax errors. */
+  static async start(checks?: ContentChecks): Promise<ImportTarget> {
+    const target = new ImportTarget(checks)
     target.#url = await target.http.server.listen({ host: '127.0.0.1', port: 0 })
     return target
   }

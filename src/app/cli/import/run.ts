@@ -74,7 +74,7 @@ const DECRYPTED =
   'Clients with the encryption plugin cannot read it: import it with --url'
 const NOT_DECRYPTED =
   'is encrypted, and Cairn neither decrypts nor encrypts: readers without the encryption plugin ' +
-  'get ciphertext, and an edit in the console or over HTTP stores plain text'
+  'get ciphertext, and only a client with the plugin can publish a new encrypted version'
 
 const PARTIAL = 'The import is partial. Run the same command again to copy the rest.'
 

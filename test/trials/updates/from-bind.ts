@@ -68,6 +68,13 @@ export const FROM_BIND: UpdateClient = {
     await eventually(() => assert.match(ask(SECONDARY, 'new.corp.example'), /10\.0\.0\.9/))
     assert.deepEqual(askAll(), before)
 
+    run(`printf 'server ${PRIMARY}\nupdate delete pc21.corp.example A\nupdate delete pc22.corp.example A
+update add pc22.corp.example 60 A 10.0.7.99\nsend\n' | nsupdate -k admin.key`)
+    const repeated = /^cairn record import db\.corp .*$/m.exec(recipe('import'))?.[0] ?? ''
+    const report = run(`${repeated} 2>&1 || echo "exit code $?"`)
+    assert.match(report, /pc21\S+ A was deleted[^]*pc22\S+ A was edited[^]*exit code 1$/m)
+    assert.match(ask(PRIMARY, 'pc21.corp.example pc22.corp.example'), /^pc22\S+ IN A 10\.0\.7\.99$/)
+
     for (const [zone, file] of Object.entries(ZONES)) run(`cairn record export ${zone} >${file}`)
     stop('switched')
     await startNamed(site, 'primary')

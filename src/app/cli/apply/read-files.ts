@@ -46,6 +46,8 @@ export interface ServiceFiles {
 }
 
 const OTHER_FORMAT = /\.(?:ya?ml|json|hcl)$/i
+/** A line with which YAML, JSON or HCL begins, and TOML cannot: `---`, `{`, `key:` or `block {`. */
+const OTHER_START = /^(?:---|\{|[\w-]+:(?:\s|$)|[\w-]+(?: "[^"]*")* \{)/
 const TOML_ONLY = 'service files must be in TOML, not in YAML, JSON or HCL'
 export const FILE_KEYS: readonly string[] = ['namespace', 'group', 'service']
 
@@ -74,7 +76,8 @@ export async function readServiceFiles(
     const text = readText(path, FILE_MEBIBYTES_MAX)
     const toml = typeof text === 'string' ? parseToml(path, text, 'data') : text
     if ('what' in toml) {
-      errors.push(OTHER_FORMAT.test(path) ? { where: path, what: TOML_ONLY } : toml)
+      const isOther = typeof text === 'string' && isOtherFormat(path, text)
+      errors.push(isOther ? { where: path, what: TOML_ONLY } : toml)
       continue
     }
     if (toml.tables['service'] === undefined) emptyFiles.push(path)
@@ -83,6 +86,12 @@ export async function readServiceFiles(
     for (const error of file.errors) errors.push(error)
   }
   return { services: [...services.values()], errors, emptyFiles }
+}
+
+/** Returns true if the name or the first line of a file that is not TOML shows another format. */
+function isOtherFormat(path: string, text: string): boolean {
+  const [firstLine = ''] = /^[^\s#].*/m.exec(text) ?? []
+  return OTHER_FORMAT.test(path) || OTHER_START.test(firstLine)
 }
 
 class ServiceFile {

@@ -224,7 +224,8 @@ test.each([
   ['web.hcl', 'service {\n  name = "web"\n}\n'],
 ])('%s gets the advice to use TOML', async (name, text) => {
   const directory = writeFiles({ [name]: text })
-  for (const path of [directory, join(directory, name)]) {
+  const renamed = writeFiles({ 'web.toml': `# Converted by renaming.\n${text}` })
+  for (const path of [directory, join(directory, name), renamed]) {
     expect((await read({}, path)).errors).toEqual([expect.stringContaining('must be in TOML')])
   }
 })

@@ -60,10 +60,11 @@ test.each([
   })
 })
 
+const zone = (apex: string, hosts: string): string =>
+  `$ORIGIN ${apex}.\n$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n${hosts}`
+
 test("a zone's file ends only the marks in that zone", async () => {
   const site = await Site.start()
-  const zone = (apex: string, hosts: string): string =>
-    `$ORIGIN ${apex}.\n$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n${hosts}`
   for (const apex of ['one', 'two']) {
     await site.import(zone(`${apex}.lan`, 'b A 10.0.0.2'), PRUNE)
     await site.run(`delete b.${apex}.lan`)

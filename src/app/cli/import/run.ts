@@ -2,6 +2,7 @@ import { isDesktopFile, whyLeftOut } from '../../../adapters/config-archive/entr
 import { unpackConfigs } from '../../../adapters/config-archive/unpack.ts'
 import { RemoteNacos } from '../../../adapters/bridge/remote-nacos.ts'
 import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
+import type { ExportedConfig } from '../../../core/config/exported-config.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { CairnError, invalid, errorMessage } from '../../../kernel/errors.ts'
 import { errorWithAdvice, userName, type Form } from '../../remote/api-client.ts'
@@ -277,13 +278,7 @@ class Importer {
 
   async addArchive({ file, namespace }: Archive): Promise<void> {
     const { configs, others } = await unpackConfigs(readBytes(file))
-    const forms = configs.map(({ app, description, labels, ...config }) => ({
-      tenant: namespace,
-      ...config,
-      ...(app !== undefined && { appName: app }),
-      ...(description !== undefined && { desc: description }),
-      ...(labels !== undefined && { config_tags: labels.toSorted().join(',') }),
-    }))
+    const forms = configs.map((config) => archivedConfigForm(namespace, config))
     await this.#check.check(
       namespace,
       forms.map((form) => ({ kind: 'configs', label: configPathOf(form), form })),
@@ -480,6 +475,19 @@ class Importer {
       await job()
       this.#progress.step()
     })
+  }
+}
+
+function archivedConfigForm(
+  tenant: string,
+  { app, description, labels, ...config }: ExportedConfig,
+): Form & RemoteConfigName {
+  return {
+    tenant,
+    ...config,
+    ...(app !== undefined && { appName: app }),
+    ...(description !== undefined && { desc: description }),
+    ...(labels !== undefined && { config_tags: labels.toSorted().join(',') }),
   }
 }
 

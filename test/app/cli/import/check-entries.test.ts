@@ -56,13 +56,14 @@ test('a syntax error from a server replaces valid content only by force', async 
   expect(await target.http.text(readConfig('a.json'))).toBe('{')
 })
 
+const config = (dataId: string, content: string): PlannedEntry => {
+  return { kind: 'configs', label: dataId, form: { group: 'G', dataId, content } }
+}
+
 test('an invalid namespace ID fails all its entries, and an entry beyond any request only itself', async () => {
   await using target = await ImportTarget.start()
   const server = new NacosHttpSession(`${target.url}/nacos/`, '', errorWithAdvice)
   const check = new EntryCheck(server, { warn: (warning) => expect.fail(warning) }, false)
-  const config = (dataId: string, content: string): PlannedEntry => {
-    return { kind: 'configs', label: dataId, form: { group: 'G', dataId, content } }
-  }
   await check.check('a.b', [config('dotted', 'x')])
   await check.check('', [
     config('a', 'x'),

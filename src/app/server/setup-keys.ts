@@ -13,7 +13,7 @@ const SETUP_KEYS = [
   ...MEMBER_KEYS,
 ]
 
-/** Returns true for the keys that even a new server or cluster has, once it has its first administrator. */
+/** Returns true for the keys that a new server or cluster has, once it has an administrator. */
 export function isSetupKey(key: string): boolean {
   return SETUP_KEYS.some((prefix) => key.startsWith(prefix))
 }

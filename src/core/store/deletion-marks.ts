@@ -93,7 +93,7 @@ export class DeletionMarks {
     )
   }
 
-  /** Returns the digests of an owner's marks. With `zones`, it returns only those in these zones. */
+  /** Returns the digests of an owner's marks. With `zones`, only those in these zones. */
   findOwned(owner: string, zones: Iterable<string> | undefined): Set<string> {
     const ownerDigest = digestOf(owner)
     const origins = zones && new Set(Array.from(zones, (zone) => ownerDigest + digestOf(zone)))

@@ -15,7 +15,7 @@ import type { ExportArgs } from './usage.ts'
 /** The services in one request. Their names fit into its parameter at any length. */
 const BATCH = 400
 const LACKS_SECRETS =
-  'the export lacks the passwords and tokens of health checks; to restore those too, add --secrets-dir DIR'
+  'the export lacks the secrets of health checks; to save them, add --secrets-dir DIR'
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject

@@ -5,7 +5,7 @@ import type { CheckSecret } from '../../../core/releases/export-definition.ts'
 import { sha256 } from '../../../kernel/hash.ts'
 import { withFileErrors, writePrivateFile } from '../config/files.ts'
 
-/** How much of a service's name a file name has, and how much of the digest that makes it unique. */
+/** A file name has the start of the service's name, and a digest that makes it unique. */
 const NAME_LENGTH_MAX = 60
 const DIGEST_BYTES = 6
 

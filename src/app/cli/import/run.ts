@@ -481,7 +481,7 @@ class Importer {
 function archivedConfigForm(
   tenant: string,
   { app, description, labels, ...config }: ExportedConfig,
-): Form & RemoteConfigName {
+): Form & Readonly<Record<keyof RemoteConfigName, string>> {
   return {
     tenant,
     ...config,

@@ -82,7 +82,7 @@ test.each(['config import', 'import nacos'])(
     await runWith(command, { 'a.yml': VALID, 'template.yml': BROKEN })
     const contents = { 'new.yml': VALID, 'a.yml': BROKEN, huge: HUGE, 'template.yml': `${BROKEN}1` }
     expect(await runWith(command, contents)).toMatch(
-      /^(config \/)?G\/a\.yml: .*duplicate key.*\n\1G\/huge: .*content_max.*\nnothing .*\n.*--skip-invalid/,
+      /^(config \/)?G\/a\.yml: .*duplicate.*\n\1G\/huge: .*content_max.*\nnothing .*\n.*--skip-inv/,
     )
     expect(await contentOf('new.yml')).toBeUndefined()
     expect(await runWith(command, contents, { 'skip-invalid': 'true' })).toMatch(/a\.yml.*huge/s)

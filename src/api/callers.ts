@@ -25,6 +25,8 @@ export interface CallerJson {
   readonly hostName: string | null
   /** Up to five services that have an instance at the address. */
   readonly services: readonly CallerServiceJson[]
+  /** Present if the address has further services. */
+  readonly hasMoreServices?: true | undefined
   /** The names that the client has asked for. */
   readonly names: readonly string[]
 }

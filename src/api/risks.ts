@@ -1,8 +1,10 @@
 import type { Risk as CoreRisk, RiskReport as CoreReport } from '../core/risks/risk.ts'
 
-export interface Risk extends Omit<CoreRisk, 'lastAskedAt'> {
+export interface Risk extends Omit<CoreRisk, 'lastAskedAt' | 'clientsSince'> {
   /** For `name_in_use`, the time of the last lookup. */
   readonly lastAskedAt?: string | undefined
+  /** For `name_in_use`, the time since which `clients` counts. A restart begins a new count. */
+  readonly clientsSince?: string | undefined
 }
 
 export interface RiskReport extends Omit<CoreReport, 'risks'> {

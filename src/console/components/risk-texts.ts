@@ -1,11 +1,29 @@
 import type { Risk, TriedInstanceJson } from '../../api/risks.ts'
 import { defineTexts, number } from '../i18n.ts'
 
-type Sentences = Readonly<Record<Risk['kind'], (risk: Risk, lastLookup: string) => string>>
+/** The times of a name's use, as text. */
+interface UseTimes {
+  /** When and by whom the name was last looked up. */
+  readonly lastLookup: string
+  /** Since when its clients are counted. Empty if that is unknown. */
+  readonly since: string
+}
+
+type Sentences = Readonly<Record<Risk['kind'], (risk: Risk, times: UseTimes) => string>>
 
 type TrialSentences = Readonly<
   Record<TriedInstanceJson['outcome'], (address: string, cause: string) => string>
 >
+
+/** Lists the subscribers that the server has named, and says how many there are if it has more. */
+function listSubscribers({ subscribers = [], clients = 0 }: Risk): string {
+  const rest = clients - subscribers.length
+  return subscribers.join(', ') + (rest > 0 ? ` and ${number(rest)} more` : '')
+}
+
+function listSubscribersInChinese({ subscribers = [], clients = 0 }: Risk): string {
+  return subscribers.join('、') + (clients > subscribers.length ? ` 等 ${number(clients)} 个` : '')
+}
 
 const ENGLISH: Sentences = {
   no_healthy_instance: ({ name, target }) =>
@@ -16,9 +34,9 @@ const ENGLISH: Sentences = {
   below_min_healthy: ({ name, healthy, required }) =>
     `${name} requires ${required} healthy instances in traffic, and would have ${healthy}.`,
   part_unserved: ({ name }) => `${name} would have no healthy instance.`,
-  subscriber_unserved: ({ name, clusters = [], subscribers = [] }) =>
-    `${name} would have no healthy instance in the cluster ${clusters.join(', ')}. ` +
-    `These Nacos clients subscribe to only that: ${subscribers.join(', ')}.`,
+  subscriber_unserved: (risk) =>
+    `${risk.name} would have no healthy instance in the cluster ${risk.clusters?.join(', ')}. ` +
+    `These Nacos clients subscribe to only that: ${listSubscribers(risk)}.`,
   empty_share: ({ name, selector, percent }) =>
     `The ${percent}% of ${name} for ${selector === '*' ? 'the rest' : selector} ` +
     'would have no healthy instance.',
@@ -35,14 +53,19 @@ const ENGLISH: Sentences = {
     `The zone ${name} would hide names of ${target ?? 'the upstream servers'}.`,
   delegation_unresolved: ({ name }) =>
     `${name} would be delegated without a forwarding rule, so hosts could not resolve it.`,
-  name_in_use: ({ name, types, clients, callingServices = [] }, lastLookup) =>
+  name_in_use: ({ name, types, clients, callingServices = [], unlistedServices }, times) =>
     `${name} is in use, and would ${types ? `lose ${types.join(', ')}` : 'disappear'}. ` +
-    (clients ? `Clients: ${number(clients)}. ` : 'Its clients are unknown, as after a restart. ') +
-    (callingServices.length > 0 ? `Services on them: ${callingServices.join(', ')}. ` : '') +
-    `Last lookup: ${lastLookup}.`,
-  has_subscribers: ({ name, subscribers = [] }) =>
-    `${name} would be deleted while Nacos clients subscribe to it` +
-    (subscribers.length > 0 ? `: ${subscribers.join(', ')}.` : '.'),
+    (clients
+      ? `Clients${times.since && ` since ${times.since}`}: ${number(clients)}. `
+      : 'Its clients are unknown, as after a restart. ') +
+    (callingServices.length > 0
+      ? `Services on them include ${callingServices.join(', ')}` +
+        (unlistedServices ? ` and at least ${number(unlistedServices)} more. ` : '. ')
+      : '') +
+    `Last lookup: ${times.lastLookup}.`,
+  has_subscribers: (risk) =>
+    `${risk.name} would be deleted while Nacos clients subscribe to it` +
+    (risk.subscribers?.length ? `: ${listSubscribers(risk)}.` : '.'),
   address_lost: ({ name, site, types = [] }) =>
     `Clients${site ? ` in ${site}` : ''} would no longer get ` +
     `${types.join(' or ')} records for ${name}.`,
@@ -78,9 +101,9 @@ const CHINESE: Sentences = {
   below_min_healthy: ({ name, healthy, required }) =>
     `${name} 要求至少 ${required} 个健康实例接收流量，变更后将只有 ${healthy} 个。`,
   part_unserved: ({ name }) => `${name} 将没有健康实例。`,
-  subscriber_unserved: ({ name, clusters = [], subscribers = [] }) =>
-    `${name} 在集群 ${clusters.join('、')} 中将没有健康实例。` +
-    `以下 Nacos 客户端只订阅该集群：${subscribers.join('、')}。`,
+  subscriber_unserved: (risk) =>
+    `${risk.name} 在集群 ${risk.clusters?.join('、')} 中将没有健康实例。` +
+    `以下 Nacos 客户端只订阅该集群：${listSubscribersInChinese(risk)}。`,
   empty_share: ({ name, selector, percent }) =>
     `${name} 分给 ${selector === '*' ? '其余实例' : selector} 的 ${percent}% 将没有健康实例。`,
   site_unserved: ({ name, site }) => `${site} 的客户端将解析不到 ${name} 的健康实例。`,
@@ -92,14 +115,19 @@ const CHINESE: Sentences = {
     `${name} 将遮蔽 ${target} 的应答${types.length > 0 ? `，并失去 ${types.join('、')}` : ''}。`,
   hides_domain: ({ name, target }) => `区域 ${name} 将遮蔽 ${target ?? '上游服务器'} 的域名。`,
   delegation_unresolved: ({ name }) => `${name} 将被委派但没有转发规则，主机将无法解析。`,
-  name_in_use: ({ name, types, clients, callingServices = [] }, lastLookup) =>
+  name_in_use: ({ name, types, clients, callingServices = [], unlistedServices }, times) =>
     `${name} 仍在使用，将${types ? `失去 ${types.join('、')}` : '被删除'}。` +
-    (clients ? `客户端：${number(clients)} 个。` : '客户端未知（例如重启之后）。') +
-    (callingServices.length > 0 ? `其上运行的服务：${callingServices.join('、')}。` : '') +
-    `最近查询：${lastLookup}。`,
-  has_subscribers: ({ name, subscribers = [] }) =>
-    `${name} 将被删除，但仍有 Nacos 客户端订阅` +
-    (subscribers.length > 0 ? `：${subscribers.join('、')}。` : '。'),
+    (clients
+      ? `${times.since && `${times.since} 以来的`}客户端：${number(clients)} 个。`
+      : '客户端未知（例如重启之后）。') +
+    (callingServices.length > 0
+      ? `其上运行的服务包括 ${callingServices.join('、')}` +
+        (unlistedServices ? `，另有至少 ${number(unlistedServices)} 个。` : '。')
+      : '') +
+    `最近查询：${times.lastLookup}。`,
+  has_subscribers: (risk) =>
+    `${risk.name} 将被删除，但仍有 Nacos 客户端订阅` +
+    (risk.subscribers?.length ? `：${listSubscribersInChinese(risk)}。` : '。'),
   address_lost: ({ name, site, types = [] }) =>
     `${site ? `${site} 的` : ''}客户端将解析不到 ${name} 的 ${types.join('、')} 记录。`,
   target_hidden: ({ name, target }) =>

@@ -36,7 +36,10 @@ export function describeRisks(
   const { risks = [], unlistedRisks = 0, unobservedNames = 0, uncheckedNames = 0 } = preview
   const shown = risks.slice(0, SHOWN_MAX).map((risk) => {
     const lastLookup = [risk.lastAskedAt && shortTime(risk.lastAskedAt, false), risk.lastClient]
-    const harm = texts.kinds[risk.kind](risk, lastLookup.filter(Boolean).join(', '))
+    const harm = texts.kinds[risk.kind](risk, {
+      lastLookup: lastLookup.filter(Boolean).join(', '),
+      since: risk.clientsSince === undefined ? '' : shortTime(risk.clientsSince),
+    })
     return risk.failedReceivers ? `${harm} ${texts.failedReceivers(risk.failedReceivers)}` : harm
   })
   const more = risks.length - shown.length + unlistedRisks

@@ -56,10 +56,14 @@ export interface Risk {
   readonly lastAskedAt?: number | undefined
   /** For `name_in_use`, the number of known clients. */
   readonly clients?: number | undefined
+  /** For `name_in_use`, the time since which `clients` counts, in Unix ms. */
+  readonly clientsSince?: number | undefined
   /** For `name_in_use`, the client that asked last. Only administrators get it. */
   readonly lastClient?: string | undefined
   /** For `name_in_use`, up to ten services that run on the clients. Only for administrators. */
   readonly callingServices?: readonly string[] | undefined
+  /** The least number of such services that `callingServices` leaves out. Absent if none is known. */
+  readonly unlistedServices?: number | undefined
   /**
    * For `has_subscribers`, `subscriber_unserved` and `cluster_excluded`, some of the Nacos clients,
    * such as `10.0.0.9 (gateway)`.

@@ -42,6 +42,8 @@ const SERVICES_MAX = 5
 /** The calling services of a name are the first ten that run on its latest 100 clients. */
 const CALLING_SERVICES_MAX = 10
 const SEARCHED_CLIENTS_MAX = 100
+/** The search for further services ends at this number, which bounds its cost for each name. */
+const COUNTED_SERVICES_MAX = 100
 
 export interface NameUses {
   /** In the order of the names. */
@@ -96,6 +98,7 @@ export class NameUseReader {
     const collected = await this.cluster.read(ids, from, hasService)
     const { rows, observation } = collected
     const maySee = this.maySeeAddresses(grant)
+    const { clientsSince } = observation
     const describe = (name: UsedName): NameUse => {
       const { lastAskedAt, clients } = mergeRows(rows.get(this.idOf(name)) ?? [])
       return {
@@ -103,7 +106,8 @@ export class NameUseReader {
         lastAskedAt,
         clientCount: clients.length,
         latestClient: maySee && clients[0] ? this.describeCaller(...clients[0]) : undefined,
-        callingServices: maySee ? this.#listCallingServices(clients) : [],
+        clientsSince: clientsSince === undefined ? undefined : Math.max(clientsSince, from),
+        ...this.#findCallingServices(maySee ? clients : []),
       }
     }
     const uses = await runSliced(clock, mapInSteps(names, describe))
@@ -174,16 +178,23 @@ export class NameUseReader {
     const file = store.others.files.get(store.sourceOf(reverse).apex)
     const sets = file === undefined ? node && listServedSets(node) : findFileSets(file, reverse)
     const hostName = findSet(sets, TYPE.PTR)?.values[0]?.replace(/\.$/, '')
-    const services = zoneTable?.listServicesAt(address, SERVICES_MAX) ?? []
-    return { address, lastAskedAt, hostName, services }
+    const found = zoneTable?.listServicesAt(address, SERVICES_MAX + 1) ?? []
+    const services = found.slice(0, SERVICES_MAX)
+    const hasMoreServices = found.length > SERVICES_MAX || undefined
+    return { address, lastAskedAt, hostName, services, hasMoreServices }
   }
 
-  #listCallingServices(clients: MergedRows['clients']): readonly string[] {
-    const names = clients
-      .slice(0, SEARCHED_CLIENTS_MAX)
-      .flatMap(([address]) => this.#deps.zoneTable?.listServicesAt(address, SERVICES_MAX) ?? [])
-      .map(({ name }) => name)
-    return [...new Set(names)].slice(0, CALLING_SERVICES_MAX)
+  #findCallingServices(
+    clients: MergedRows['clients'],
+  ): Pick<NameUse, 'callingServices' | 'unlistedServices'> {
+    const names = new Set<string>()
+    for (const [address] of clients.slice(0, SEARCHED_CLIENTS_MAX)) {
+      if (names.size >= COUNTED_SERVICES_MAX) break
+      const refs = this.#deps.zoneTable?.listServicesAt(address, COUNTED_SERVICES_MAX) ?? []
+      for (const { name } of refs) names.add(name)
+    }
+    const callingServices = [...names].slice(0, CALLING_SERVICES_MAX)
+    return { callingServices, unlistedServices: names.size - callingServices.length }
   }
 }
 

@@ -190,8 +190,10 @@ function toListed(
     target: isShown ? withoutDot(target) : undefined,
     lastAskedAt: lookups?.lastAskedAt,
     clients: lookups?.clientCount ?? risk.clients,
+    clientsSince: lookups?.clientsSince,
     lastClient: lookups?.latestClient && formatCaller(lookups.latestClient),
     callingServices: lookups?.callingServices.length ? lookups.callingServices : undefined,
+    unlistedServices: lookups?.unlistedServices || undefined,
   }
 }
 

@@ -275,7 +275,7 @@ describe.skipIf(!HAS_CHROMIUM)('failures in the console (skipped without Chromiu
       const dialog = page.getByRole('dialog', { name: 'Delete ledger?' })
       await button(page, 'Delete service').press('Enter')
       await dialog.getByText('deleted while Nacos clients subscribe to it: 127.0.0.1').waitFor()
-      await dialog.getByText('Clients: 1. Services on them: orders.').waitFor()
+      await dialog.getByText(/Clients since .+: 1\. Services on them include orders\./).waitFor()
       await dialog.getByRole('link', { name: 'Show all callers' }).press('Enter')
       await page.getByRole('heading', { name: 'Nacos subscribers' }).waitFor()
       expect(await serviceOf('ledger')).toMatchObject({ well: 1 })

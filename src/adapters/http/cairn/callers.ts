@@ -91,11 +91,12 @@ function callersToJson(deps: HttpDeps, list: CallerList): CallersResponse {
   const format = (name: UsedName): string =>
     texts.getOrInsertComputed(name, () => deps.callerQueries.formatName(name, zone))
   const clients = list.clients?.map(
-    ({ address, lastAskedAt, hostName = null, services, names }) => ({
+    ({ address, lastAskedAt, hostName = null, services, hasMoreServices, names }) => ({
       ip: address,
       lastAskedAt: isoDate(lastAskedAt),
       hostName,
       services: services.map(refToJson),
+      hasMoreServices,
       names: names.map(format),
     }),
   )

@@ -4,8 +4,12 @@ import { isoDate } from './json-replies.ts'
 import { exactly } from './exact-fields.ts'
 
 export function risksToJson(report: RiskReport): RiskReportJson {
-  const risks = report.risks.map(({ lastAskedAt, ...risk }) => {
-    return { ...risk, lastAskedAt: lastAskedAt === undefined ? undefined : isoDate(lastAskedAt) }
+  const risks = report.risks.map(({ lastAskedAt, clientsSince, ...risk }) => {
+    return {
+      ...risk,
+      lastAskedAt: lastAskedAt === undefined ? undefined : isoDate(lastAskedAt),
+      clientsSince: clientsSince === undefined ? undefined : isoDate(clientsSince),
+    }
   })
   return exactly({ ...report, risks })
 }

@@ -68,7 +68,7 @@ function Callers(callers: CallersResponse) {
   )
 }
 
-function CallerRow({ ip, hostName, services, names, lastAskedAt }: CallerJson) {
+function CallerRow({ ip, hostName, services, hasMoreServices, names, lastAskedAt }: CallerJson) {
   return (
     <tr>
       <td class="long tall">
@@ -83,6 +83,7 @@ function CallerRow({ ip, hostName, services, names, lastAskedAt }: CallerJson) {
             {service.name}
           </a>
         ))}
+        {hasMoreServices && <span class="quiet">{callerTexts().andOthers}</span>}
       </td>
       <td class="narrow long quiet">{names.join(', ')}</td>
       <td class="quiet">

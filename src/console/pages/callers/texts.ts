@@ -8,6 +8,7 @@ export const callerTexts = defineTexts(
     lookups: 'Names that this host has asked for',
     client: 'Client',
     runs: 'Runs',
+    andOthers: 'and others',
     name: 'Name',
     via: 'Via',
     lastLookup: 'Last lookup',
@@ -36,6 +37,7 @@ export const callerTexts = defineTexts(
   },
   {
     callers: '调用方',
+    andOthers: '等',
     dnsClients: 'DNS 客户端',
     subscribers: 'Nacos 订阅者',
     lookups: '此主机查询过的域名',

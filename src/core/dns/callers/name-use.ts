@@ -14,6 +14,8 @@ export interface Caller {
   readonly hostName: string | undefined
   /** Some of the services that have an instance at the address. */
   readonly services: readonly ServiceRef[]
+  /** Set if the address has further services. */
+  readonly hasMoreServices?: true | undefined
 }
 
 /**
@@ -35,6 +37,10 @@ export interface NameUse extends UseEvidence {
   readonly latestClient: Caller | undefined
   /** The services that run on the latest clients. Empty unless the user may see addresses. */
   readonly callingServices: readonly string[]
+  /** The least number of services on the clients that `callingServices` leaves out. */
+  readonly unlistedServices: number
+  /** Since when `clientCount` counts. Undefined if a member keeps no addresses. */
+  readonly clientsSince: number | undefined
 }
 
 /** Why a name may be in use although the members have observed no lookup of it. */
@@ -83,7 +89,8 @@ export function explainUnknown(observation: Observation, from: number): string |
 }
 
 /** Returns text such as `10.0.0.41 (app1.lan: billing, cart)`. */
-export function formatCaller({ address, hostName, services }: Caller): string {
-  const label = [hostName, services.map(({ name }) => name).join(', ')].filter(Boolean).join(': ')
+export function formatCaller({ address, hostName, services, hasMoreServices }: Caller): string {
+  const names = [...services.map(({ name }) => name), ...(hasMoreServices ? ['...'] : [])]
+  const label = [hostName, names.join(', ')].filter(Boolean).join(': ')
   return label === '' ? address : `${address} (${label})`
 }

@@ -1,4 +1,6 @@
 import { expect, test, vi } from 'vitest'
+import type { CallersResponse } from '../../../../src/api/callers.ts'
+import type { RiskReport } from '../../../../src/api/risks.ts'
 import { OPERATOR_ACCOUNT } from '../../../../src/core/auth/ids.ts'
 import { internalGrant } from '../../../../src/engine/auth/authorizer.ts'
 import { ref } from '../../../core/registry/build.ts'
@@ -35,6 +37,27 @@ test('the preview of a deletion names the calling services only to an administra
   const forReader = await http.text(`${preview}&${as('ann')}`)
   expect(forReader).toContain('name_in_use')
   expect(forReader).not.toContain('billing')
+})
+
+test('the preview of a deletion says which services it leaves out, and since when it counts', async () => {
+  await using http = await securedFixture({})
+  await populate(http, as('ops'))
+  for (let i = 0; i < 12; i++)
+    await http.request(
+      `POST /nacos/v1/ns/instance?serviceName=s${i}&ip=${CLIENT}&port=80&${as('ops')}`,
+    )
+  const preview = `POST ${API}/service/impact?serviceName=orders&remove=true&${as('ops')}`
+  const { risks }: RiskReport = JSON.parse(await http.text(preview))
+  const { clients }: CallersResponse = JSON.parse(await http.text(`${ORDERS}&${as('ops')}`))
+  expect(risks).toMatchObject([
+    {
+      callingServices: { length: 10 },
+      unlistedServices: 3,
+      lastClient: expect.stringMatching(/, \.\.\.\)$/),
+      clientsSince: new Date(http.clock.wall() - 86_400_000).toISOString(),
+    },
+  ])
+  expect(clients).toMatchObject([{ services: { length: 5 }, hasMoreServices: true }])
 })
 
 test('an administrator sees labelled addresses, and a reader only the time and count', async () => {

@@ -22,6 +22,7 @@ export type ErrorReason =
   | 'bad_key_name'
   | 'bad_service_name'
   | 'canary_alone'
+  | 'canary_not_drained'
   | 'canary_unfinished'
   | 'canary_unhealthy'
   | 'cname_conflict'

@@ -61,7 +61,9 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   no_canary: '此服务没有灰度。',
   canary_unhealthy: '灰度没有健康实例，未做任何更改。',
   canary_alone: '此服务没有其他实例，未做任何更改。',
-  canary_unfinished: '删除分流后两个版本都会获得流量。请先停止或摘除另一版本。',
+  canary_not_drained:
+    '删除分流后两个版本都会获得流量。请先摘流或移除比例为 0% 的实例，即使它们已经停止。',
+  canary_unfinished: '删除分流后两个版本都会获得流量。请先全量或回滚，再摘流或移除另一版本。',
   no_namespace: '命名空间 $1 不存在。',
   no_config: '配置 $1 不存在。',
   no_gray_release: '此灰度已结束。',

@@ -105,7 +105,11 @@ function checkIdle(percents: readonly number[], parts: Parts): void {
     parts[i]?.some((instance) => !isTakenOut(instance)),
   )
   if (used.length <= 1) return
-  const advice = 'promote or roll back the canary, and then stop or drain the other version'
-  const message = `without the split, both versions would get traffic: ${advice}`
-  throw new CairnError('conflict', message, { reason: 'canary_unfinished' })
+  const effect = 'without the split, both versions would get traffic'
+  if (used.filter((i) => percents[i] !== 0).length > 1) {
+    const advice = 'promote or roll back the canary, and then drain or remove the other version'
+    throw new CairnError('conflict', `${effect}: ${advice}`, { reason: 'canary_unfinished' })
+  }
+  const advice = 'drain or remove the instances that have 0%, even if they are stopped'
+  throw new CairnError('conflict', `${effect}: ${advice}`, { reason: 'canary_not_drained' })
 }

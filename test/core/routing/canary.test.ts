@@ -37,7 +37,9 @@ test.each([
 test.each([
   ['v=2:5', '1 2!', 'promote', 'no healthy instance'],
   ['v=2:100', '2', 'rollback', 'no other instances'],
-  ['v=2:0', '1 2!', 'finish', 'both versions would get traffic'],
+  ['v=2:5', '1 2', 'finish', 'get traffic: promote or roll back the canary, and then drain'],
+  ['v=2:0', '1 2!', 'finish', 'get traffic: drain or remove the instances that have 0%'],
+  ['v=2:100', '1 2', 'finish', 'get traffic: drain or remove the instances that have 0%'],
   ['v=1:95;v=2:5', '1 2', 'rollback', 'one of: v=1 v=2'],
   ['role=replica:20', '1', 'promote', 'no canary'],
 ])('%s with the versions %s: %s is refused', (split, versions, command, message) => {

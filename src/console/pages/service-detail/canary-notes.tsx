@@ -38,11 +38,13 @@ export function CanaryNotes(props: ServiceTabProps) {
         if (percent < 100) actions.push('promote')
         if (percent > 0) actions.push('rollback')
         if (!isRunning) actions.push('finish')
+        // While a part stands in for another, nobody should be told to drain it.
+        const isAsIntended = part.current === percent
         return (
-          <p key={selector} class={isRunning ? 'note warn' : 'note'}>
+          <p key={selector} class={isRunning || !isAsIntended ? 'note warn' : 'note'}>
             <span>
               <b>{describePart(selector, part)}</b> {describeDeviation(part)}{' '}
-              {!isRunning && texts.next}
+              {!isRunning && isAsIntended && texts.next}
             </span>
             {mayWriteServices.value && (
               <span class="end">
@@ -67,6 +69,7 @@ export function CanaryNotes(props: ServiceTabProps) {
 function describePart(selector: string, { percent, current }: RouteJson['split'][number]): string {
   const texts = canaryTexts()
   if (percent === 0) return current > 0 ? texts.unwanted(selector) : texts.none(selector)
+  if (current !== percent) return texts.intended(selector, percent)
   return percent === 100 ? texts.all(selector) : texts.running(selector, percent)
 }
 

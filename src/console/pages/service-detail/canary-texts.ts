@@ -4,13 +4,15 @@ export const canaryTexts = defineTexts(
   {
     running: (selector: string, percent: number) =>
       `Canary: ${selector} receives ${percent}% of the lookups.`,
-    starved: 'It has no healthy instance, so the others receive its share.',
+    intended: (selector: string, percent: number) =>
+      `${selector} is meant to receive ${percent}% of the lookups.`,
+    starved: 'It receives none, because it has no healthy instance in traffic.',
     fallback: (percent: number) =>
       `It receives ${percent}% at present, because other instances are missing or unhealthy.`,
     all: (selector: string) => `${selector} receives all lookups.`,
     unwanted: (selector: string) => `${selector} receives lookups, although its share is 0%.`,
     none: (selector: string) => `${selector} receives no lookups.`,
-    next: 'When only one version is left, remove the split.',
+    next: 'Drain or remove the instances that have 0%, and then remove the split.',
     promote: 'Promote',
     rollback: 'Roll back',
     finish: 'Remove split',
@@ -21,7 +23,7 @@ export const canaryTexts = defineTexts(
     },
     effects: {
       promote: 'DNS will return only the canary. The other instances remain as a fallback.',
-      rollback: 'DNS will return the canary only if no other instance is healthy.',
+      rollback: 'DNS will no longer return the canary, even if the other instances fail.',
       finish: 'Instances that register later will receive traffic by their weights.',
     },
     healthy: (canary: number, others: number) =>
@@ -38,12 +40,13 @@ export const canaryTexts = defineTexts(
   },
   {
     running: (selector, percent) => `灰度：${selector} 获得 ${percent}% 的解析。`,
-    starved: '它没有健康实例，其份额由其他实例承接。',
+    intended: (selector, percent) => `${selector} 应获得 ${percent}% 的解析。`,
+    starved: '它没有可接收流量的健康实例，因此目前不获得解析。',
     fallback: (percent) => `由于其他实例缺失或不健康，它目前获得 ${percent}% 的解析。`,
     all: (selector) => `${selector} 获得全部解析。`,
     unwanted: (selector) => `${selector} 的比例为 0%，但仍在接收解析。`,
     none: (selector) => `${selector} 不获得解析。`,
-    next: '只剩一个版本后，请删除分流。',
+    next: '请先摘流或移除比例为 0% 的实例，再删除分流。',
     promote: '全量',
     rollback: '回滚',
     finish: '删除分流',
@@ -54,7 +57,7 @@ export const canaryTexts = defineTexts(
     },
     effects: {
       promote: 'DNS 将只返回灰度实例，其他实例作为后备。',
-      rollback: '仅在其他实例均不健康时，DNS 才会返回灰度实例。',
+      rollback: 'DNS 将不再返回灰度实例，即使其他实例发生故障。',
       finish: '之后注册的实例将按权重获得流量。',
     },
     healthy: (canary, others) =>

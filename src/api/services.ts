@@ -76,8 +76,14 @@ export interface ServiceResponse extends ServiceSummaryJson {
   readonly superseded: readonly string[]
   /** The labels given to `cairn apply --owner`, each with the keys that its service file sets. */
   readonly owners: readonly { readonly name: string; readonly keys: readonly string[] }[]
-  /** True if DNS returns unhealthy instances because no healthy ones exist. */
+  /** True if DNS returns unhealthy instances, because none or too few are healthy. */
   readonly isFailOpen: boolean
+  /** Present if DNS returns unhealthy instances because of the protect threshold. */
+  readonly isAtThreshold?: true | undefined
+  /** How long callers may keep an address: the service's `grace`, or else the server's. */
+  readonly graceMs?: number | undefined
+  /** The service's name with its underscores, which resolves too. Present if `dns` escapes them. */
+  readonly unescapedDns?: string | undefined
   readonly names: readonly {
     readonly name: string
     readonly finds: 'some' | 'all' | 'ports' | 'cluster' | 'route'
@@ -323,6 +329,8 @@ export interface InstanceIdentityJson extends Pick<InstanceJson, 'ip' | 'port' |
 }
 export interface RegisterResponse extends InstanceIdentityJson, GuardJson {
   readonly outcome: 'registered' | 'updated' | 'unchanged'
+  /** Present if a drain, such as that of its host, keeps the instance out of traffic. */
+  readonly isDrained?: true | undefined
   readonly changed: boolean
   /** Present if the request has sent a check. */
   readonly checkUpdate?: CheckUpdateResponse | undefined

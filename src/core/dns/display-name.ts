@@ -47,6 +47,16 @@ export function displayName(
   return isUsable ? shown.join('.') : hashLabel(ref)
 }
 
+/**
+ * Returns a service's displayed name as people would type it, with underscores in place of their
+ * escapes. Returns undefined if it has none, or if the service's name needs other escapes too.
+ */
+export function withUnderscores({ name }: ServiceRef, displayed: string): string | undefined {
+  const [first = '', ...rest] = displayed.split('.')
+  const isPlain = /^[a-z\d]+(?:[-_][a-z\d]+)*$/i.test(name)
+  return isPlain && first.includes('--5f') ? [name.toLowerCase(), ...rest].join('.') : undefined
+}
+
 /** Escapes the first character of a label that is also an alias of something else. */
 function spell(label: string, aliases: ReadonlyMap<string, string>): string {
   const escaped = escapeUnderscores(label)

@@ -36,7 +36,7 @@ import type { ExpiryRule } from '../../core/health/expiry-rule.ts'
 import { applyIntent, type IntendedChange } from '../../core/routing/impact.ts'
 import type { Impact } from '../../core/risks/service-impact.ts'
 import { listNamesAtRisk } from '../risks/names-at-risk.ts'
-import type { AnswerPolicy } from '../../core/routing/answer-policy.ts'
+import { configuredGraceMs, type AnswerPolicy } from '../../core/routing/answer-policy.ts'
 
 /** Number of instances described per event-loop tick. */
 const SLICE = 1_000
@@ -91,6 +91,10 @@ export interface ServiceView extends RoutingView {
   readonly service: RegistryService
   /** True if DNS currently returns the service's unhealthy instances too. */
   readonly isFailOpen: boolean
+  /** True if the protect threshold is the reason for that. */
+  readonly isAtThreshold: boolean
+  /** How long callers may keep an address. */
+  readonly graceMs: number
   /** The service's instances, those with problems first. */
   readonly instances: readonly InstanceView[]
 }
@@ -156,6 +160,8 @@ export class ServiceDetails {
       row,
       service,
       isFailOpen: shares.isProtected,
+      isAtThreshold: shares.isAtThreshold,
+      graceMs: configuredGraceMs(service, this.#deps.answers),
       route: shares.route,
       invalidMetadata: listInvalidMetadata(service, this.#deps),
       instances: await this.#withDenials(service.ref, instances),

@@ -1,6 +1,6 @@
 import { assert, constantFrom, option, property, string } from 'fast-check'
 import { expect, test } from 'vitest'
-import { displayName } from '../../../src/core/dns/display-name.ts'
+import { displayName, withUnderscores } from '../../../src/core/dns/display-name.ts'
 import {
   canonicalLabels,
   hashLabel,
@@ -42,4 +42,14 @@ test('a displayed name is a host name that leads back to its service', async () 
     }),
     { numRuns: 500 },
   )
+})
+
+test.each([
+  [ref('user_service'), 'user_service'],
+  [ref('db_main', 'shop'), 'db_main.shop'],
+  [ref('orders', 'DEV_GROUP'), undefined],
+  [ref('a_b+c'), undefined],
+  [ref('xn_a'), undefined],
+])('the name of %o with its underscores is %s', (service, expected) => {
+  expect(withUnderscores(service, displayName(service))).toBe(expected)
 })

@@ -17,6 +17,7 @@ import { hostDrainEndpoints } from './host-drain.ts'
 import { isOffline, vacancyEndOf, type HostRule } from '../../../core/registry/rules/rule.ts'
 import { rulesEndpoint } from './rules.ts'
 import { impactToJson } from './impact.ts'
+import { containsScope } from '../../../core/registry/rules/scopes.ts'
 import { exactly } from './exact-fields.ts'
 
 const NO_END = '9999-01-01T00:00:00.000Z'
@@ -76,6 +77,8 @@ function ruleToJson(rule: HostRule): HostRuleJson {
     owner: rule.label,
     until,
     hasNoEnd: end === undefined || undefined,
+    coversAll:
+      containsScope(rule.host.scopes, { namespace: '*', group: '*', name: '*' }) || undefined,
     services,
   }
 }

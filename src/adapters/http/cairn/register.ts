@@ -65,9 +65,12 @@ export function persistentInstanceEndpoint(deps: HttpDeps): AnyEndpoint {
       })
       const { update, spec, outcome } = result.outcome
       if (flags.isPendingIfChecked) await checkTests.whenFirstChecked(grant, spec)
+      const key = instanceKey(spec.kind, spec.ip, spec.port, spec.cluster)
+      const isDrained = naming.find(grant)?.instances.get(key)?.drain !== undefined
       return jsonReply({
         ...instanceIdentityToJson(ref, spec),
         outcome,
+        isDrained: isDrained || undefined,
         changed: outcome !== 'unchanged',
         checkUpdate: update && reportCheckUpdate(deps, grant, check?.cluster, update),
         ...guardToJson(deps, grant, result),

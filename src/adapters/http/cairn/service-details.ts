@@ -30,7 +30,12 @@ import {
   withIsoSince,
 } from './json-replies.ts'
 import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
-import { isDisabledByDrain, isHostDrained } from '../../../core/registry/rules/apply-rules.ts'
+import {
+  isDisabledByDrain,
+  isHostDrained,
+  stateSince,
+} from '../../../core/registry/rules/apply-rules.ts'
+import { withUnderscores } from '../../../core/dns/display-name.ts'
 import { exactly } from './exact-fields.ts'
 import { guardedEndpoint, parseGuard } from './guard.ts'
 import type { MetadataChange } from '../../../engine/releases/metadata-edits.ts'
@@ -61,6 +66,9 @@ async function serviceReply(
   const head: Omit<ServiceResponse, 'instances'> = {
     ...serviceRowToJson(view.row, zone),
     isFailOpen: view.isFailOpen,
+    isAtThreshold: view.isAtThreshold || undefined,
+    graceMs: view.graceMs,
+    unescapedDns: withUnderscores(ref, `${view.row.dns}.${zone}`),
     metadata: Object.fromEntries(settings.metadata),
     protectThreshold: settings.protectThreshold,
     usesRoles: usesRoles(settings),
@@ -120,7 +128,7 @@ function extraNamesOf(
 }
 
 function instanceToJson(view: InstanceView): InstanceJson {
-  const { ip, port, cluster, weight, kind, metadata, since, drain, copiedFrom } = view.instance
+  const { ip, port, cluster, weight, kind, metadata, drain, copiedFrom } = view.instance
   // `error` explains `reason`, so a drained instance has none.
   const cause = view.state === 'unhealthy' ? view.failure : undefined
   return {
@@ -137,7 +145,7 @@ function instanceToJson(view: InstanceView): InstanceJson {
     error: cause?.error ?? null,
     waitedMs: cause?.waitedMs,
     refused: view.refused,
-    since: isoDate(since),
+    since: isoDate(stateSince(view.instance)),
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
     isUnchecked: view.isUnchecked || undefined,

@@ -13,6 +13,8 @@ import { trafficOf } from '../../routing/traffic.ts'
 export interface TrafficShares {
   /** True if unhealthy instances are returned too, because too few are healthy. */
   readonly isProtected: boolean
+  /** True if the protect threshold is the reason for that, rather than failing open. */
+  readonly isAtThreshold: boolean
   readonly plan: RoutePlan<Instance>
   readonly route: RouteSummary | undefined
   /** Returns an instance's fraction of DNS answers, 0 … 1, ignoring client locality. */
@@ -25,7 +27,11 @@ export function computeTrafficShares(
   failOpen: boolean,
   name?: string,
 ): TrafficShares {
-  const { plan, chosen, isProtected } = trafficOf(service, routeOf(service, name), failOpen)
+  const { plan, chosen, isProtected, includesClosed } = trafficOf(
+    service,
+    routeOf(service, name),
+    failOpen,
+  )
   const returned = applySplit(
     chosen.filter(({ ip }) => isPublishableHost(ip)),
     plan,
@@ -34,6 +40,7 @@ export function computeTrafficShares(
   const sum = returned.reduce((total, { weight }) => total + weight, 0)
   return {
     isProtected,
+    isAtThreshold: isProtected && !includesClosed,
     plan,
     route: summarizeRoute(plan, chosen, name),
     shareOf: ({ key }) => (sum === 0 ? 0 : (weights.get(key) ?? 0) / sum),

@@ -83,6 +83,16 @@ export function drainsOf(instance: Instance): readonly Rule[] {
   return instance.ruled === undefined ? NO_RULES : drainsAmong(instance.ruled.rules, instance)
 }
 
+/**
+ * Returns when an instance's state began. For a drained instance, that is the time of its oldest
+ * drain, because `since` begins anew when a server restarts.
+ */
+export function stateSince(instance: Instance): Instance['since'] {
+  const isOutByDrain = instance.enabled || isDisabledByDrain(instance)
+  const times = isOutByDrain ? drainsOf(instance).map(({ at }) => at) : []
+  return times.toSorted((a, b) => a - b)[0] ?? instance.since
+}
+
 export function overridesOf(instance: Instance): readonly Rule[] {
   const { ruled } = instance
   return ruled === undefined ? NO_RULES : overridesAmong(ruled.rules, instance, ruled.own)

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { MemoryStore } from '../../../engine/memory-store.ts'
 import { HttpFixture } from '../fixture.ts'
 
 const INSTANCE = '/nacos/v1/ns/instance'
@@ -129,4 +130,17 @@ test('an unknown service is 404', async () => {
   const { status, text } = await fixture.request(SERVICE)
   expect(status).toBe(404)
   expect(JSON.parse(text)).toEqual({ code: 'not_found', message: 'the service does not exist' })
+})
+
+test('a drained instance keeps the time of its drain when the server restarts', async () => {
+  const store = new MemoryStore()
+  const first = new HttpFixture({}, store)
+  await register(first, 'ip=10.0.0.7&ephemeral=false')
+  first.clock.pass(60_000)
+  const since = new Date(first.clock.wall()).toISOString()
+  await first.json('POST /cairn/v1/hosts/drain?ip=10.0.0.7&acceptAll=true')
+  await first[Symbol.asyncDispose]()
+  first.clock.pass(60_000)
+  await using second = new HttpFixture({}, store, undefined, first.clock)
+  expect(await instancesOf(second)).toMatchObject([{ isDrained: true, since }])
 })

@@ -14,7 +14,7 @@ import { VirtualTable } from '../../components/virtual-table.tsx'
 import { isPhone } from '../../foundation/is-mobile.ts'
 import { linkTo } from '../../foundation/router.ts'
 import { adminTexts, detailTexts } from '../service-detail/admin-texts.ts'
-import { useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
+import { silenceWarning, useRefetchAtDeadline } from '../service-detail/drain-safety.ts'
 import { isFree, useFreeTimes } from '../service-detail/free-times.ts'
 import { drainTexts } from '../service-detail/note-texts.tsx'
 import { CheckboxField } from '../service-detail/form-fields.tsx'
@@ -92,9 +92,10 @@ export function HostPage({ host }: { host: string }) {
         {value && !refusal && <OutageNote {...value} />}
         {value && !refusal && <DrainStatus {...value} />}
       </div>
-      {rules.map(({ by, owner, until, hasNoEnd }) => (
+      {rules.map(({ by, owner, until, hasNoEnd, coversAll }) => (
         <p key={`${by} ${owner}`} class="note above">
-          {hasNoEnd ? texts.keptBy(by) : texts.keptUntil(shortTime(until), by)}{' '}
+          {hasNoEnd ? texts.keptDrained : texts.keptUntil(shortTime(until))}{' '}
+          {!coversAll && texts.keptScope(by)}{' '}
           {owner !== undefined && <span class="tag long">{owner}</span>}
         </p>
       ))}
@@ -140,7 +141,7 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   )
 }
 
-/** Names the services that are down because their instances on this host are drained. */
+/** Names the services that have no instance in traffic because their instances on this host are drained. */
 function OutageNote({ instances }: HostResponse) {
   const missed = instances.filter(({ leavesNameDown }) => leavesNameDown)
   if (missed.length === 0) return null
@@ -166,13 +167,16 @@ function DrainStatus({ count, instances }: HostResponse) {
   const bridges = [...new Set(awaited.flatMap(({ offeredBy }) => offeredBy))]
   if (bridges.length > 0)
     return <p class="note warn above">{drainTexts().offeredBy(bridges.join(', '))}</p>
-  const last = awaited
-    .map(({ freeAt }) => freeAt)
-    .toSorted()
-    .at(-1)
+  const last = awaited.toSorted((a, b) => a.freeAt.localeCompare(b.freeAt)).at(-1)
   if (last !== undefined) {
-    return <p class="note warn above">{texts.waiting(shortTime(last, true))}</p>
+    return (
+      <p class="note warn above">
+        {texts.waiting(shortTime(last.freeAt, true))} {drainTexts().waitsFor[last.waitsFor]}
+      </p>
+    )
   }
+  const unconfirmed = silenceWarning(times.find(({ silentMembers }) => silentMembers.length > 0))
+  if (unconfirmed !== undefined) return <p class="note warn above">{unconfirmed}</p>
   // Only an administrator is certain to see every instance on the host.
   if (me.value?.isAdmin !== true) return <p class="note warn above">{texts.visibleAreOut}</p>
   const undrained = instances.filter(({ drain }) => drain === null).length

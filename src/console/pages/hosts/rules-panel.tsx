@@ -72,7 +72,7 @@ function Row({ rule, refetch }: { readonly rule: RuleJson; readonly refetch: () 
   const ends = listEnds(rule).map((end) => <div key={end}>{end}</div>)
   return (
     <tr>
-      <td class="long">
+      <td class="long tall">
         <a class="name" href={linkTo(['hosts', rule.ip])}>
           {describeSubject(rule)}
         </a>
@@ -87,8 +87,16 @@ function Row({ rule, refetch }: { readonly rule: RuleJson; readonly refetch: () 
         {isPhone.value && (
           <div class="quiet">
             <div>{effect}</div>
-            <div>{origin}</div>
-            {ends}
+            <div>
+              {ruleTexts().madeByLabel}
+              {origin}
+            </div>
+            {listEnds(rule).map((end) => (
+              <div key={end}>
+                {ruleTexts().endsLabel}
+                {end}
+              </div>
+            ))}
           </div>
         )}
       </td>

@@ -66,7 +66,12 @@ export const adminTexts = defineTexts(
     instanceExists: (address: string) => `${address} is already registered in this cluster.`,
     instanceAdded: (address: string) =>
       `${address} added. It stays out of DNS while its first health check is pending.`,
+    addedDrained: (address: string) =>
+      `${address} added. It is drained, and gets no traffic until it is returned to service.`,
     settings: 'Settings',
+    grace: 'Grace',
+    graceValue: (seconds: string) => `${seconds} s`,
+    graceHint: 'A drain waits this long for callers that keep an address, such as the JVM.',
     threshold: 'Protect threshold',
     thresholdField: 'Protect threshold (0 to 1)',
     thresholdDetail:
@@ -111,7 +116,11 @@ export const adminTexts = defineTexts(
     isStandby: '备用实例：仅在其他实例均不健康时由 DNS 返回',
     instanceExists: (address) => `${address} 已在此集群中注册。`,
     instanceAdded: (address) => `${address} 已添加。等待首次健康检查期间，DNS 不会返回它。`,
+    addedDrained: (address) => `${address} 已添加。它处于摘流状态，恢复流量之前不会接收流量。`,
     settings: '设置',
+    grace: '宽限期',
+    graceValue: (seconds) => `${seconds} 秒`,
+    graceHint: '摘流后，为会缓存地址的调用方（如 JVM）等待的时长。',
     threshold: '保护阈值',
     thresholdField: '保护阈值（0 到 1）',
     thresholdDetail: '健康实例的比例降到此值时，不健康实例也会被返回，以免压垮剩余的健康实例。',

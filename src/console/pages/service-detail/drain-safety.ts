@@ -3,6 +3,8 @@ import { useEffect } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
 import { serverNow } from '../../api/client.ts'
 import { isClustered } from '../../api/me.ts'
+import { isSameHost } from '../../../kernel/address.ts'
+import type { FreeTime } from './free-times.ts'
 import { drainTexts } from './note-texts.tsx'
 import type { ServiceWithSubscribers } from './instance-params.ts'
 
@@ -46,6 +48,23 @@ export function subscriberWarning(
  */
 export function lastInstanceWarning({ well }: ServiceWithSubscribers): string | undefined {
   return well === 0 ? drainTexts().mayBeLast : undefined
+}
+
+/** Returns a warning if A and AAAA answers still have a drained instance's address. */
+export function sharedAddressWarning(
+  { instances }: ServiceWithSubscribers,
+  { ip, port }: InstanceJson,
+): string | undefined {
+  const other = instances.find(
+    (one) => one.share > 0 && one.port !== port && isSameHost(one.ip, ip),
+  )
+  return other && drainTexts().sharedAddress(other.port, port)
+}
+
+/** Returns a warning if some members have not confirmed that their answers omit an address. */
+export function silenceWarning(time: FreeTime | undefined): string | undefined {
+  const members = time?.silentMembers ?? []
+  return members.length === 0 ? undefined : drainTexts().unconfirmed(members.join(', '))
 }
 
 /**

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { FreeSubjectJson, FreeTimeJson } from '../../../api/callers.ts'
+import type { FreeSubjectJson, FreeTimeJson, FreeTimesResponse } from '../../../api/callers.ts'
 import type { InstanceJson } from '../../../api/services.ts'
 import { callRoute } from '../../api/client.ts'
 
@@ -11,10 +11,13 @@ const SUBJECTS_MAX = 1_000
 /** An instance that is out of traffic. Its `drain` tells a new drain from an earlier one. */
 export type StoppingInstance = FreeSubjectJson & Pick<InstanceJson, 'drain'>
 
+/** When an address may be stopped. The `silentMembers` did not reply, and may still return it. */
+export type FreeTime = FreeTimeJson & Pick<FreeTimesResponse, 'silentMembers'>
+
 interface Answer {
   /** The subjects that were asked for. */
   readonly key: string
-  readonly times: readonly FreeTimeJson[]
+  readonly times: readonly FreeTime[]
 }
 
 /**
@@ -23,7 +26,7 @@ interface Answer {
  */
 export function useFreeTimes(
   instances: readonly StoppingInstance[],
-): readonly FreeTimeJson[] | undefined {
+): readonly FreeTime[] | undefined {
   const key = JSON.stringify(instances)
   const [answer, setAnswer] = useState<Answer>()
   useEffect(() => {
@@ -34,7 +37,9 @@ export function useFreeTimes(
       const times = await fetchFreeTimes(instances, ended.signal).catch(() => undefined)
       if (ended.signal.aborted) return
       if (times !== undefined) setAnswer({ key, times })
-      const waits = times?.filter((time) => !isFree(time)).map((time) => time.freeInMs || POLL_MS)
+      const waits = times
+        ?.filter((time) => !isFree(time) || time.silentMembers.length > 0)
+        .map((time) => time.freeInMs || POLL_MS)
       if (waits?.length === 0) return
       timer = setTimeout(() => void ask(), Math.min(POLL_MS, ...(waits ?? [])))
     }
@@ -54,12 +59,14 @@ export function isFree({ freeInMs, isServed, isNeeded, offeredBy }: FreeTimeJson
 async function fetchFreeTimes(
   instances: readonly StoppingInstance[],
   signal: AbortSignal,
-): Promise<readonly FreeTimeJson[]> {
-  const times: FreeTimeJson[] = []
+): Promise<readonly FreeTime[]> {
+  const times: FreeTime[] = []
   for (let start = 0; start < instances.length; start += SUBJECTS_MAX) {
     const part = instances.slice(start, start + SUBJECTS_MAX)
     const services = JSON.stringify(part.map(({ drain: _drain, ...subject }) => subject))
-    times.push(...(await callRoute('POST /instances/free', { services }, { signal })).instances)
+    const response = await callRoute('POST /instances/free', { services }, { signal })
+    const { silentMembers } = response
+    times.push(...response.instances.map((time) => ({ ...time, silentMembers })))
   }
   return times
 }

@@ -1,10 +1,10 @@
-import type { FreeTimeJson } from '../../../api/callers.ts'
 import type { ChangeJson } from '../../../api/history.ts'
 import type {
   InstanceJson,
   ServiceResponse,
   ServiceClientsResponse,
 } from '../../../api/services.ts'
+import type { FreeTime } from './free-times.ts'
 import { formatAddress } from '../../../kernel/address.ts'
 import type { InstanceParams } from '../../../api/sent-params.ts'
 
@@ -22,7 +22,7 @@ export interface ServiceIdParams {
 export interface ServiceWithSubscribers extends ServiceResponse {
   readonly users: ServiceClientsResponse | undefined
   /** When the drained instances may be stopped. Undefined until the server has told. */
-  readonly freeTimes: readonly FreeTimeJson[] | undefined
+  readonly freeTimes: readonly FreeTime[] | undefined
 }
 
 /** The props of every tab on the service page. */
@@ -31,15 +31,6 @@ export interface ServiceTabProps {
   readonly service: ServiceWithSubscribers
   /** Reloads the service. */
   readonly refetch: () => void
-}
-
-/**
- * The props of the Instances tab, which also needs to update the displayed service after saving
- * weights.
- */
-export interface InstancesTabProps extends ServiceTabProps {
-  /** Replaces the displayed service with the response to a write. */
-  readonly put: (service: ServiceResponse) => void
 }
 
 /** The fields that identify an instance within its service. */

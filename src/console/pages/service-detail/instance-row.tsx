@@ -17,7 +17,12 @@ import { answerReasonTexts } from '../dns/reason-texts.ts'
 import type { InstanceActions } from './actions.ts'
 import { detailTexts } from './admin-texts.ts'
 import { InstanceTags } from './instance-details.tsx'
-import { lastInstanceWarning, subscriberWarning } from './drain-safety.ts'
+import {
+  lastInstanceWarning,
+  sharedAddressWarning,
+  silenceWarning,
+  subscriberWarning,
+} from './drain-safety.ts'
 import { isFree } from './free-times.ts'
 import { OverrideNote } from './override-note.tsx'
 import { instanceOwners } from './owners.tsx'
@@ -341,14 +346,17 @@ function noteOf(instance: InstanceJson) {
 
 /** Returns undefined unless the instance is drained. */
 function drainNoteOf(
-  { freeTimes }: ServiceWithSubscribers,
+  service: ServiceWithSubscribers,
   instance: InstanceJson,
-  /** The reason why stopping the instance is not yet safe, if any. */
-  warning: string | undefined,
+  /** The reason why stopping the instance is not yet safe, if the row already knows one. */
+  knownWarning: string | undefined,
 ) {
   if (instance.drain === null) return undefined
   const { outAt, clearAt } = instance.drain
-  const free = freeTimes?.find(({ ip, port }) => ip === instance.ip && port === instance.port)
+  const free = service.freeTimes?.find(
+    ({ ip, port }) => ip === instance.ip && port === instance.port,
+  )
+  const warning = knownWarning ?? sharedAddressWarning(service, instance) ?? silenceWarning(free)
   const texts = drainTexts()
   if (free !== undefined && isFree(free)) {
     if (warning !== undefined) return { variant: 'warn', text: `${texts.cachesExpired} ${warning}` }
@@ -366,7 +374,14 @@ function drainNoteOf(
   if (free.isNeeded) return { variant: 'warn', text: texts.isNeeded }
   if (free.offeredBy.length > 0)
     return { variant: 'warn', text: texts.offeredBy(free.offeredBy.join(', ')) }
-  return { variant: 'warn', text: texts.removedFromDns(bold(free.freeAt), warning) }
+  return {
+    variant: 'warn',
+    text: (
+      <>
+        {texts.removedFromDns(bold(free.freeAt), warning)} {texts.waitsFor[free.waitsFor]}
+      </>
+    ),
+  }
 }
 
 function bold(at: string | null) {

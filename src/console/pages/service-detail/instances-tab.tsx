@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import type { InstanceJson } from '../../../api/services.ts'
+import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import type { ApiRequestError } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
@@ -9,10 +9,10 @@ import { Copyable } from '../../components/copyable.tsx'
 import { ChangeFeed } from '../../components/change-feed.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { feedTexts } from '../../components/feed-texts.ts'
-import { Icon } from '../../components/icon.tsx'
 import { VirtualTable } from '../../components/virtual-table.tsx'
 import { Panel } from '../../components/panel.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
+import { riskTexts } from '../../components/risk-texts.ts'
 import { registerCommand } from '../../components/shell-words.ts'
 import { totalInstances } from '../../components/instance-dots.tsx'
 import { InstanceActions } from './actions.ts'
@@ -30,9 +30,10 @@ import {
   SharedAddressNote,
   StatusNotes,
 } from './routing-notes.tsx'
+import { UnhealthyAnswersNote } from './unhealthy-answers-note.tsx'
 import { SettingsPanel } from './settings-panel.tsx'
-import type { InstancesTabProps } from './instance-params.ts'
-import { useSharePreview, useWeightDraft } from './use-weight-draft.ts'
+import type { ServiceTabProps } from './instance-params.ts'
+import { editWeights, useSharePreview, type UnsavedWeights } from './use-weight-draft.ts'
 import { weightForShare } from './weight-shares.ts'
 import { serviceTexts } from './texts.tsx'
 import { LookupExamples } from './lookup-examples.tsx'
@@ -40,21 +41,21 @@ import { affectsService, instanceRowKey } from './instance-params.ts'
 
 const RECENT_CHANGES = 8
 
-export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabProps) {
+interface InstancesTabProps extends ServiceTabProps {
+  /** Replaces the displayed service with the response to a write. */
+  readonly put: (service: ServiceResponse) => void
+  readonly weights: UnsavedWeights
+}
+
+export function InstancesTab(props: InstancesTabProps) {
+  const { serviceId, service, refetch } = props
   const texts = serviceTexts()
   const { serviceName, groupName, namespaceId } = serviceId
   const changes = useQuery('GET /changes', { ...serviceId, limit: 50 }, affectsService(serviceId))
   return (
     <div class="columns with-side">
       <div class="stack">
-        {service.isFailOpen && service.unhealthy > 0 && (
-          <p class="note bad">
-            <Icon name="bad" />
-            <span>
-              <b>{texts.failOpen}</b> {texts.failOpenDetail}
-            </span>
-          </p>
-        )}
+        <UnhealthyAnswersNote service={service} />
         <StatusNotes service={service} />
         <PrimaryPanel {...{ serviceId, service, refetch }} />
         <InvalidMetadataNotes service={service} />
@@ -72,7 +73,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
               />
             </div>
           ) : (
-            <Instances {...{ serviceId, service, refetch, put }} />
+            <Instances {...props} />
           )}
         </section>
         <LookupExamples serviceId={serviceId} service={service} />
@@ -91,7 +92,7 @@ export function InstancesTab({ serviceId, service, refetch, put }: InstancesTabP
   )
 }
 
-function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
+function Instances({ serviceId, service, refetch, put, weights }: InstancesTabProps) {
   const texts = serviceTexts()
   const [edited, setEdited] = useState<InstanceJson>()
   const [expanded, setExpanded] = useState<ReadonlySet<string>>(new Set())
@@ -101,8 +102,8 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
     [serviceId, service],
   )
   const { instances } = service
-  const { draft, invalidTexts, setWeight, ...editing } = useWeightDraft(actions, instances)
-  const { shareOf, refusal } = useSharePreview(serviceId, instances, draft)
+  const { draft, invalidTexts, setWeight, ...editing } = editWeights(weights, actions, instances)
+  const { shareOf, ...preview } = useSharePreview(serviceId, instances, draft)
   return (
     <>
       <SharedOwnerNote service={service} />
@@ -150,9 +151,7 @@ function Instances({ serviceId, service, refetch, put }: InstancesTabProps) {
       <OwnerWarning
         owners={instances.filter((row) => draft.has(instanceRowKey(row))).flatMap(instanceOwners)}
       />
-      {(draft.size > 0 || editing.hasInvalid) && (
-        <UnsavedWeightsBar {...editing} refusal={refusal} />
-      )}
+      {(draft.size > 0 || editing.hasInvalid) && <UnsavedWeightsBar {...editing} {...preview} />}
     </>
   )
 }
@@ -173,16 +172,19 @@ interface BarProps {
   readonly hasInvalid: boolean
   /** Why the server has not computed the preview, if it has not. */
   readonly refusal: ApiRequestError | undefined
+  /** True while the shares do not reflect the edited weights yet. */
+  readonly isPending: boolean
   readonly save: () => Promise<void>
   readonly discard: () => void
 }
 
-function UnsavedWeightsBar({ hasInvalid, refusal, save, discard }: BarProps) {
+function UnsavedWeightsBar({ hasInvalid, refusal, isPending, save, discard }: BarProps) {
   const texts = serviceTexts()
   const obstacle = hasInvalid ? texts.correctWeights : undefined
+  const failure = refusal && `${riskTexts().failed} ${userErrorMessage(refusal)}`
   return (
     <div class="foot">
-      <span>{obstacle ?? (refusal === undefined ? texts.preview : userErrorMessage(refusal))}</span>
+      <span>{obstacle ?? failure ?? (isPending ? riskTexts().checking : texts.preview)}</span>
       <span class="actions end">
         <Button variant="small" text={texts.discard} onClick={discard} />
         <Button

@@ -43,6 +43,7 @@ export function NamesTab({ serviceId, service }: ServiceTabProps) {
           </tr>
         ))}
       </DataTable>
+      {service.unescapedDns && <p class="foot">{texts.escaped(service.unescapedDns)}</p>}
     </section>
   )
 }

@@ -88,6 +88,18 @@ export const drainTexts = defineTexts(
         {warning === undefined ? '; after that it is safe to stop.' : `. ${warning}`}
       </>
     ),
+    waitsFor: {
+      caches: '',
+      proxies: 'Proxies need a few seconds to follow DNS.',
+      callers: 'The wait includes the grace, because programs such as the JVM keep an address.',
+      last_instance:
+        "The wait includes the grace, because a proxy may keep a name's last instance.",
+    },
+    sharedAddress: (served: number, drained: number) =>
+      `A and AAAA answers still have this address, for the instance on port ${served}. ` +
+      `A caller that is set to port ${drained} still reaches this instance.`,
+    unconfirmed: (members: string) =>
+      `These members have not confirmed the drain, and may still return the address: ${members}.`,
     outOfDns: 'Removed from DNS.',
     isNeeded: 'No instance that took over is healthy any more. Do not stop this one.',
     addressServed: 'Another instance with this address still gets traffic.',
@@ -114,6 +126,16 @@ export const drainTexts = defineTexts(
         {warning === undefined ? '，之后可以安全停机。' : `。${warning}`}
       </>
     ),
+    waitsFor: {
+      caches: '',
+      proxies: '代理需要几秒才能跟上 DNS 的变化。',
+      callers: '等待时间包含宽限期，因为 JVM 等程序会缓存地址。',
+      last_instance: '等待时间包含宽限期，因为代理可能保留域名的最后一个实例。',
+    },
+    sharedAddress: (served, drained) =>
+      `端口 ${served} 上的实例使用同一地址，因此 A 和 AAAA 应答仍包含它。` +
+      `固定访问端口 ${drained} 的调用方仍会连接到此实例。`,
+    unconfirmed: (members) => `以下节点尚未确认摘流，可能仍在返回该地址：${members}。`,
     outOfDns: 'DNS 已不再返回该实例。',
     isNeeded: '接管流量的实例均已不健康，请勿停止此实例。',
     addressServed: '同一地址的另一个实例仍在接收流量。',

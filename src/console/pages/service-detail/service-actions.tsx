@@ -65,7 +65,8 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       throw new Error(texts.instanceExists(formatInstanceEndpoint({ ip, port })))
     })
     refetch()
-    toast(texts.instanceAdded(formatInstanceEndpoint(added)))
+    const announce = added.isDrained ? texts.addedDrained : texts.instanceAdded
+    toast(announce(formatInstanceEndpoint(added)))
   }
   return (
     <FormDialog

@@ -19,6 +19,7 @@ import { ServiceNotFound } from './service-not-found.tsx'
 import { InstancesTab } from './instances-tab.tsx'
 import { NamesTab } from './names-tab.tsx'
 import { ServiceActions } from './service-actions.tsx'
+import { useUnsavedWeights } from './use-weight-draft.ts'
 import { serviceTexts } from './texts.tsx'
 import { affectsService, type ServiceIdParams } from './instance-params.ts'
 import { CALLERS_POLL_MS, CALLERS_SHOWN } from '../callers/caller-panels.tsx'
@@ -66,6 +67,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
     () => query.value && { ...query.value, users: subscribers.value, freeTimes },
     [query.value, subscribers.value, freeTimes],
   )
+  const weights = useUnsavedWeights()
   if (query.refusal?.status === 404) {
     return (
       <>
@@ -91,6 +93,9 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
           subscribers.value?.clients.length ?? service?.clients ?? 0,
         )}
       />
+      {tab !== '' && weights.draft.size > 0 && (
+        <p class="note warn above">{serviceTexts().unsavedWeights}</p>
+      )}
       <QueryResult query={query}>
         {() =>
           service && (
@@ -102,6 +107,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
                 refetch={query.refetch}
                 put={query.setValue}
                 callers={callers}
+                weights={weights}
               />
             </>
           )
@@ -132,7 +138,9 @@ function ServiceHeader({
   const ownStatus = service?.statuses?.find(({ extraName }) => !extraName) ?? service?.status
   const note = service && (
     <>
-      <Copyable text={service.dns} isShown /> {ownStatus?.status === 'down' && texts.isDown}
+      <Copyable text={service.dns} isShown />{' '}
+      {service.unescapedDns && texts.alsoResolves(service.unescapedDns)}
+      {ownStatus?.status === 'down' && texts.isDown}
       {texts.answersWith(answered, service.instances.length)}
     </>
   )

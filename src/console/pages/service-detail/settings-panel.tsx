@@ -14,12 +14,14 @@ import { ThresholdField } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { describeOverride } from './override-note.tsx'
 import { OwnerMark, OwnerWarning, policyOwners } from './owners.tsx'
+import { MIN_HEALTHY_KEY } from './routing-form.ts'
+import { routingTexts } from './routing-texts.ts'
 import { metadataTexts, serviceTexts } from './texts.tsx'
 import { sendGuarded } from '../../components/guard.ts'
 import { useEdit } from '../../components/use-edit.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 
-/** Shows a service's protect threshold, its owners, and the overrides that have no instance. */
+/** Shows a service's protect threshold, its limits for drains, its owners, and the overrides that have no instance. */
 export function SettingsPanel(props: ServiceTabProps) {
   const { service } = props
   const texts = adminTexts()
@@ -33,6 +35,7 @@ export function SettingsPanel(props: ServiceTabProps) {
       <dl class="stacked inset">
         <dt>{texts.threshold}</dt>
         <Threshold {...props} />
+        <DrainLimits {...props} />
         {service.owners.length > 0 && <dt>{texts.owners}</dt>}
         {service.owners.map(({ name, keys }) => (
           <dd key={name}>
@@ -49,6 +52,30 @@ export function SettingsPanel(props: ServiceTabProps) {
         ))}
       </dl>
     </Panel>
+  )
+}
+
+/** Shows what holds up a drain: the minimum of healthy instances, and the grace. */
+function DrainLimits({ service }: ServiceTabProps) {
+  const texts = adminTexts()
+  const { metadata, graceMs } = service
+  const mark = (name: string) => <OwnerMark owners={policyOwners(service, (key) => key === name)} />
+  return (
+    <>
+      <dt>{routingTexts().minHealthy}</dt>
+      <dd>
+        {metadata[MIN_HEALTHY_KEY] ?? texts.none} {mark('min_healthy')}
+      </dd>
+      {graceMs !== undefined && (
+        <>
+          <dt>{texts.grace}</dt>
+          <dd>
+            {texts.graceValue(number(graceMs / 1_000))} {mark('grace')}
+          </dd>
+          <dd class="field-hint">{texts.graceHint}</dd>
+        </>
+      )}
+    </>
   )
 }
 

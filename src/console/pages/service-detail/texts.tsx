@@ -26,8 +26,8 @@ export const serviceTexts = defineTexts(
       checks: 'Health checks',
       changes: 'Changes',
     },
-    failOpen: 'No instance is healthy.',
-    failOpenDetail: 'DNS returns the unhealthy instances as a fallback.',
+    alsoResolves: (name: string) => `(or ${name}) `,
+    unsavedWeights: 'The Instances tab has weights that you have not saved.',
     instance: 'Instance',
     state: 'State',
     weight: 'Weight',
@@ -107,8 +107,8 @@ export const serviceTexts = defineTexts(
       checks: '健康检查',
       changes: '变更',
     },
-    failOpen: '没有健康实例。',
-    failOpenDetail: 'DNS 兜底返回不健康实例。',
+    alsoResolves: (name) => `（或 ${name}）`,
+    unsavedWeights: '“实例”页签中有尚未保存的权重。',
     instance: '实例',
     state: '状态',
     weight: '权重',
@@ -238,6 +238,9 @@ export const tabTexts = defineTexts(
     name: 'Name',
     returns: 'Returns',
     storedAlias: 'Alias of this service',
+    escaped: (name: string) =>
+      `${name} resolves too. Cairn writes an underscore as --5f, because Java rejects a URL ` +
+      'whose host has one.',
     nameKinds: NAME_KINDS_EN,
     currentAnswer: 'Current answer',
     checkType: 'Check type',
@@ -262,6 +265,8 @@ export const tabTexts = defineTexts(
     name: '域名',
     returns: '返回内容',
     storedAlias: '此服务的别名',
+    escaped: (name) =>
+      `${name} 同样可以解析。Java 不接受主机名含下划线的 URL，因此 Cairn 将下划线写作 --5f。`,
     nameKinds: {
       some: '一个或部分实例，按权重',
       all: '全部可解析实例',

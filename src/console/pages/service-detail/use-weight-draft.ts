@@ -1,4 +1,4 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo, useState, type Dispatch, type StateUpdater } from 'preact/hooks'
 import type { InstanceJson } from '../../../api/services.ts'
 import { useQuery } from '../../api/use-query.ts'
 import type { InstanceActions } from './actions.ts'
@@ -8,13 +8,31 @@ import { editsSince, type WeightDraft } from './weight-shares.ts'
 const NO_DRAFT: WeightDraft = new Map()
 const NO_TEXTS: ReadonlyMap<string, string> = new Map()
 
-/** Holds the weights that the user has edited but not saved. */
-export function useWeightDraft(actions: InstanceActions, instances: readonly InstanceJson[]) {
-  const [draft, setDraft] = useState(NO_DRAFT)
+/** The weights that the user has edited but not saved. */
+export interface UnsavedWeights {
+  readonly draft: WeightDraft
+  readonly setDraft: Dispatch<StateUpdater<WeightDraft>>
   /** The texts of the fields that have no valid weight, by instance key. */
+  readonly invalidTexts: ReadonlyMap<string, string>
+  readonly setInvalidTexts: (texts: ReadonlyMap<string, string>) => void
+  /** The weights at the start of each edit. An edited field hides any later change by somebody else. */
+  readonly seen: Map<string, number>
+}
+
+/** The service's page holds this state, so that it outlasts a visit to another tab. */
+export function useUnsavedWeights(): UnsavedWeights {
+  const [draft, setDraft] = useState(NO_DRAFT)
   const [invalidTexts, setInvalidTexts] = useState(NO_TEXTS)
-  // The weights at the start of each edit. An edited field hides any later change by somebody else.
   const [seen] = useState(() => new Map<string, number>())
+  return { draft, setDraft, invalidTexts, setInvalidTexts, seen }
+}
+
+/** Edits, saves and discards the unsaved weights. */
+export function editWeights(
+  { draft, setDraft, invalidTexts, setInvalidTexts, seen }: UnsavedWeights,
+  actions: InstanceActions,
+  instances: readonly InstanceJson[],
+) {
   // The field of an instance that has left can no longer be corrected.
   const hasInvalid =
     invalidTexts.size > 0 && instances.some((one) => invalidTexts.has(instanceRowKey(one)))
@@ -56,7 +74,7 @@ export function useSharePreview(
       }),
     [instances, draft],
   )
-  const { value, refusal } = useQuery(
+  const { value, refusal, isEarlier } = useQuery(
     edits.length === 0 ? undefined : 'GET /service/routing',
     { ...serviceId, instances: JSON.stringify(edits) },
     affectsService(serviceId),
@@ -71,6 +89,7 @@ export function useSharePreview(
     shareOf: (instance: InstanceJson): number =>
       shares.get(instanceRowKey(instance)) ?? instance.share,
     refusal: edits.length === 0 ? undefined : refusal,
+    isPending: edits.length > 0 && (value === undefined || isEarlier),
   }
 }
 

@@ -1,6 +1,6 @@
 import type { ServiceSummaryJson } from '../../../api/services.ts'
 
-export const STATE_FILTERS = ['down', 'degraded', 'draining', 'off', 'empty'] as const
+export const STATE_FILTERS = ['down', 'degraded', 'stopped', 'draining', 'off', 'empty'] as const
 type Filter = (typeof STATE_FILTERS)[number]
 
 export function isStateFilter(text: string): text is Filter {
@@ -15,6 +15,8 @@ export function needsAttention({ status: { status, reasons } }: ServiceSummaryJs
 export function matchesStateFilter(row: ServiceSummaryJson, filter: Filter): boolean {
   const { well, unhealthy, draining, off, offDrained = 0 } = row
   if (filter === 'down' || filter === 'degraded') return row.status.status === filter
+  // A service that is starting or has no instances is `stopped` too, but nobody has taken it out.
+  if (filter === 'stopped') return row.status.reasons[0] === 'drained'
   if (filter === 'empty') return well + unhealthy + draining + off === 0
   return (filter === 'draining' ? draining + offDrained : off - offDrained) > 0
 }

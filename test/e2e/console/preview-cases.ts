@@ -41,6 +41,7 @@ export const PREPARATION: readonly Request[] = [
   ['POST /cairn/v1/record', { name: 'older.lan', values: '10.0.0.6' }],
   ['POST /cairn/v1/zone', { name: 'zone.example', accept: 'zone.example' }],
   ['POST /cairn/v1/record', { name: 'www.zone.example', values: '10.0.0.7' }],
+  ['POST /nacos/v3/admin/cs/config', { groupName: 'G', dataId: 'app.yaml', content: 'a: 1' }],
   ['POST /nacos/v3/admin/core/namespace', { namespaceId: 'team', namespaceName: 'team' }],
 ]
 
@@ -170,6 +171,11 @@ export const PREVIEW_CASES: Readonly<Record<string, PreviewCase>> = {
       await page.getByText('1 instance returned to service.').waitFor()
     },
     open: press('Undo'),
+  },
+  'delete a config': {
+    source: 'config-list/delete-config.ts',
+    route: '#/configs',
+    open: press('More actions for app.yaml', 'Delete'),
   },
   'set the alias of a namespace': {
     source: 'namespaces/actions.ts',

@@ -1,7 +1,8 @@
+import type { GuardJson } from '../../../api/risks.ts'
 import type { ConfigResponse, ConfigRow } from '../../../api/configs.ts'
 import { callRoute } from '../../api/client.ts'
 import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
-import { confirmDialog } from '../../components/confirm-dialog.tsx'
+import { confirmPreview } from '../../components/guard.ts'
 import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { grayReleasesOf, stopGrayReleases, type SavedGrayRelease } from './gray-releases.ts'
 import {
@@ -52,13 +53,15 @@ export async function confirmAndDeleteConfig(
 ): Promise<boolean> {
   const texts = configsTexts()
   const name = configLabel(configId.groupName, configId.dataId)
-  const impact = texts.removeText(await countClients(configId))
-  const isConfirmed = await confirmDialog({
-    title: texts.removeTitle(name),
-    text: seen.newestGray === undefined ? impact : `${impact} ${texts.stopsGray}`,
-    confirmText: texts.remove,
-  })
-  if (!isConfirmed) return false
+  const confirmation = confirmPreview(
+    () => previewDeletion(configId),
+    (preview) => {
+      const impact = texts.removeText(preview?.clients)
+      const text = seen.newestGray === undefined ? impact : `${impact} ${texts.stopsGray}`
+      return { title: texts.removeTitle(name), text, confirmText: texts.remove }
+    },
+  )
+  if (!(await toastOnError(confirmation))) return false
   const remove = async (): Promise<boolean> => {
     const { before, stopped, failure } = await deleteConfig(configId, seen)
     if (failure === undefined) {
@@ -73,19 +76,14 @@ export async function confirmAndDeleteConfig(
   return (await toastOnError(removal)) && removal
 }
 
-/**
- * Counts a config's clients on all cluster members. Returns undefined if the count is unknown: the
- * request failed, or the list is both empty and incomplete.
- */
-async function countClients(configId: ConfigIdParams): Promise<number | undefined> {
-  try {
-    const { clients, isWhole } = await callRoute('GET /config/clients', {
-      ...configId,
-    })
-    return clients.length > 0 || isWhole ? clients.length : undefined
-  } catch {
-    return undefined
-  }
+interface DeletionPreview extends GuardJson {
+  /** The config's clients on all members. Undefined if their list is both empty and incomplete. */
+  readonly clients: number | undefined
+}
+
+async function previewDeletion(configId: ConfigIdParams): Promise<DeletionPreview> {
+  const { clients, isWhole } = await callRoute('GET /config/clients', { ...configId })
+  return { clients: clients.length > 0 || isWhole ? clients.length : undefined }
 }
 
 async function restore(

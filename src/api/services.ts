@@ -167,6 +167,8 @@ export interface InstanceJson {
    */
   readonly refused?: DenialReason | undefined
   readonly since: string
+  /** When the oldest of the instance's drains began. Absent if it has none. */
+  readonly drainedAt?: string | undefined
   readonly heardAt: string | null
   /** When the instance will be removed if its heartbeats do not resume. */
   readonly removedAt: string | null

@@ -1,5 +1,6 @@
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
+import type { RulesResponse } from '../../../src/api/rules.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { DnsClient } from '../../support/dns-client.ts'
 import { NacosApi } from '../../support/nacos-api.ts'
@@ -27,6 +28,8 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
       serviceName,
       definition: JSON.stringify({ check: { type: 'none' }, ...definition }),
     })
+  const drain = (serviceName: string, ip: string, port: string): Promise<string> =>
+    call('POST /cairn/v1/instance/drain', { serviceName, ip, port })
   const markUnhealthy = (serviceName: string, ip: string): Promise<string> =>
     call('PUT /nacos/v1/ns/health/instance', { serviceName, ip, port: '80', healthy: 'false' })
 
@@ -57,13 +60,11 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
 
   test('a drained instance is not safe to stop while A answers have its address', async () => {
     await define('twins', { instances: ['127.0.3.1:80', '127.0.3.1:81', '127.0.3.2:80'] })
-    const drain = (port: string): Promise<string> =>
-      call('POST /cairn/v1/instance/drain', { serviceName: 'twins', ip: '127.0.3.1', port })
-    await drain('80')
+    await drain('twins', '127.0.3.1', '80')
     await browser.visit(pageOf('twins'), async (page) => {
       await page.getByText('DNS caches have expired. A and AAAA answers still have this').waitFor()
       expect(await textOf(page)).not.toContain('Safe to stop')
-      await drain('81')
+      await drain('twins', '127.0.3.1', '81')
       await page.getByText('Safe to stop.').nth(1).waitFor()
     })
   })
@@ -102,7 +103,11 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
       await page.getByLabel('Port', { exact: true }).fill('81')
       await page.keyboard.press('Enter')
       await page.getByText('127.0.5.1:81 added. It is drained').waitFor()
-      await page.getByRole('row', { name: '127.0.5.1:81' }).waitFor()
+      const { rules }: RulesResponse = JSON.parse(
+        await call('GET /cairn/v1/rules', { ip: '127.0.5.1' }),
+      )
+      const since = page.getByRole('row', { name: '127.0.5.1:81' }).locator('time')
+      expect(await since.getAttribute('datetime')).toBe(rules[0]?.at)
       expect(await textOf(page)).not.toMatch(/host-drain=|instance-drain=/)
     })
   })

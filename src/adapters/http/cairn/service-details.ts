@@ -33,7 +33,7 @@ import { serviceRoutingOf } from '../../../core/routing/imported-routes.ts'
 import {
   isDisabledByDrain,
   isHostDrained,
-  stateSince,
+  drainedAtOf,
 } from '../../../core/registry/rules/apply-rules.ts'
 import { withUnderscores } from '../../../core/dns/display-name.ts'
 import { exactly } from './exact-fields.ts'
@@ -128,7 +128,7 @@ function extraNamesOf(
 }
 
 function instanceToJson(view: InstanceView): InstanceJson {
-  const { ip, port, cluster, weight, kind, metadata, drain, copiedFrom } = view.instance
+  const { ip, port, cluster, weight, kind, metadata, since, drain, copiedFrom } = view.instance
   // `error` explains `reason`, so a drained instance has none.
   const cause = view.state === 'unhealthy' ? view.failure : undefined
   return {
@@ -145,7 +145,8 @@ function instanceToJson(view: InstanceView): InstanceJson {
     error: cause?.error ?? null,
     waitedMs: cause?.waitedMs,
     refused: view.refused,
-    since: isoDate(stateSince(view.instance)),
+    since: isoDate(since),
+    drainedAt: isoDateOrNull(drainedAtOf(view.instance)) ?? undefined,
     heardAt: isoDateOrNull(view.lastSeenAt),
     removedAt: isoDateOrNull(view.removedAt),
     isUnchecked: view.isUnchecked || undefined,

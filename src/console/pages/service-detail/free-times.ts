@@ -66,7 +66,7 @@ async function fetchFreeTimes(
     const services = JSON.stringify(part.map(({ drain: _drain, ...subject }) => subject))
     const response = await callRoute('POST /instances/free', { services }, { signal })
     const { silentMembers } = response
-    times.push(...response.instances.map((time) => ({ ...time, silentMembers })))
+    for (const time of response.instances) times.push({ ...time, silentMembers })
   }
   return times
 }

@@ -306,7 +306,8 @@ function ActionButton({
 }
 
 /** Returns when an instance's state began. A failure may have begun during an earlier drain. */
-function sinceOf({ state, failure, since }: InstanceJson): string {
+function sinceOf({ state, failure, since, isDrained, drainedAt }: InstanceJson): string {
+  if (isDrained || state === 'draining') return drainedAt ?? since
   return state === 'unhealthy' ? (failure?.since ?? since) : since
 }
 

@@ -83,14 +83,9 @@ export function drainsOf(instance: Instance): readonly Rule[] {
   return instance.ruled === undefined ? NO_RULES : drainsAmong(instance.ruled.rules, instance)
 }
 
-/**
- * Returns when an instance's state began. For a drained instance, that is the time of its oldest
- * drain, because `since` begins anew when a server restarts.
- */
-export function stateSince(instance: Instance): Instance['since'] {
-  const isOutByDrain = instance.enabled || isDisabledByDrain(instance)
-  const times = isOutByDrain ? drainsOf(instance).map(({ at }) => at) : []
-  return times.toSorted((a, b) => a - b)[0] ?? instance.since
+/** Returns the time of an instance's oldest drain. Unlike `since`, it outlasts a server's restart. */
+export function drainedAtOf(instance: Instance): Rule['at'] | undefined {
+  return drainsOf(instance).toSorted((a, b) => a.at - b.at)[0]?.at
 }
 
 export function overridesOf(instance: Instance): readonly Rule[] {

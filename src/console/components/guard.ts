@@ -80,7 +80,7 @@ export async function confirmPreview<Report extends GuardJson>(
   }
 }
 
-/** Returns a preview without which the next question cannot be asked. Offers to repeat a failed one. */
+/** Returns a preview that the next question needs. Offers to repeat it if it fails. */
 export async function requirePreview<Report>(
   ask: AskPreview<Report>,
   title: string,

@@ -27,7 +27,7 @@ export function PreviewPending() {
   )
 }
 
-export interface PreviewFailureProps {
+interface PreviewFailureProps {
   readonly error: unknown
   readonly retry: () => void
 }

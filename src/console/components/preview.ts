@@ -27,7 +27,7 @@ export interface FormPreview {
   readonly retry: () => void
 }
 
-/** After this time a preview has failed, so that a stuck request cannot hold up an urgent change. */
+/** A preview fails after this time, so that a stuck request cannot hold up an urgent change. */
 const TIMEOUT_MS = 20_000
 
 /** The change is invalid, the user may not make it, or it conflicts with the current state. */

@@ -62,7 +62,7 @@ export interface Risk {
   readonly lastClient?: string | undefined
   /** For `name_in_use`, up to ten services that run on the clients. Only for administrators. */
   readonly callingServices?: readonly string[] | undefined
-  /** The least number of such services that `callingServices` leaves out. Absent if none is known. */
+  /** The least number of such services that `callingServices` leaves out, if there are any. */
   readonly unlistedServices?: number | undefined
   /**
    * For `has_subscribers`, `subscriber_unserved` and `cluster_excluded`, some of the Nacos clients,

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core'
 type Step = (page: Page) => Promise<unknown>
 type Request = readonly [request: string, form: Readonly<Record<string, string>>]
 
-export interface PreviewCase {
+interface PreviewCase {
   /** The file below `src/console/pages` that asks for the preview. */
   readonly source: string
   readonly route: string

@@ -141,7 +141,7 @@ function DrainDialog({ host, targets, refetch, onClose }: DrainProps) {
   )
 }
 
-/** Names the services that have no instance in traffic because their instances on this host are drained. */
+/** Names the services that have no instance in traffic because this host is drained. */
 function OutageNote({ instances }: HostResponse) {
   const missed = instances.filter(({ leavesNameDown }) => leavesNameDown)
   if (missed.length === 0) return null

@@ -21,7 +21,7 @@ import { sendGuarded } from '../../components/guard.ts'
 import { useEdit } from '../../components/use-edit.ts'
 import { isSameHost } from '../../../kernel/address.ts'
 
-/** Shows a service's protect threshold, its limits for drains, its owners, and the overrides that have no instance. */
+/** Shows a service's settings, its owners, and the overrides that have no instance. */
 export function SettingsPanel(props: ServiceTabProps) {
   const { service } = props
   const texts = adminTexts()

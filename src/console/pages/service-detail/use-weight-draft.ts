@@ -15,7 +15,7 @@ export interface UnsavedWeights {
   /** The texts of the fields that have no valid weight, by instance key. */
   readonly invalidTexts: ReadonlyMap<string, string>
   readonly setInvalidTexts: (texts: ReadonlyMap<string, string>) => void
-  /** The weights at the start of each edit. An edited field hides any later change by somebody else. */
+  /** The weights at the start of each edit. An edited field hides later changes by others. */
   readonly seen: Map<string, number>
 }
 

@@ -83,7 +83,7 @@ export function drainsOf(instance: Instance): readonly Rule[] {
   return instance.ruled === undefined ? NO_RULES : drainsAmong(instance.ruled.rules, instance)
 }
 
-/** Returns the time of an instance's oldest drain. Unlike `since`, it outlasts a server's restart. */
+/** Returns the time of an instance's oldest drain. Unlike `since`, it outlasts a restart. */
 export function drainedAtOf(instance: Instance): Rule['at'] | undefined {
   return drainsOf(instance).toSorted((a, b) => a.at - b.at)[0]?.at
 }

@@ -1,4 +1,4 @@
-import { FIELD_SEPARATOR, RECORD_SEPARATOR } from '../../core/nacos/config-listeners.ts'
+import { FIELD_SEPARATOR, RECORD_SEPARATOR } from '../../core/nacos/listen-separators.ts'
 import { NacosError } from '../errors.ts'
 import { groupedKeyOf } from '../keys.ts'
 import { sleepUnlessAborted } from '../timeouts.ts'

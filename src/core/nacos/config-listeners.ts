@@ -3,6 +3,7 @@ import { parseConfigGroup, parseDataId } from '../config/ids.ts'
 import { configPath } from '../config/keys.ts'
 import type { ConfigRef } from '../config/state.ts'
 import { PUBLIC_NAMESPACE } from '../registry/ids.ts'
+import { FIELD_SEPARATOR, RECORD_SEPARATOR } from './listen-separators.ts'
 import { parseTenant } from './parse-config.ts'
 import { decodeFormText } from './percent-decode.ts'
 import { detach } from '../../kernel/intern.ts'
@@ -10,8 +11,6 @@ import { detach } from '../../kernel/intern.ts'
 // Nacos' config listening format. A request is a sequence of `dataId 02 group 02 md5 [02 tenant]
 // 01` records. The response lists changed configs as `dataId 02 group [02 tenant] 01`.
 
-export const FIELD_SEPARATOR = '\u0002'
-export const RECORD_SEPARATOR = '\u0001'
 const RECORDS_MAX = 10_000
 
 /** A config that a client listens to, with the version that the client has. */

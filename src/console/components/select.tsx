@@ -45,7 +45,10 @@ export function Select(props: Props<string> & { none?: string; disabled?: boolea
     >
       {none !== undefined && <option value="">{none}</option>}
       {[...new Set(all)].filter(Boolean).map((option) => (
-        <option key={option}>{option}</option>
+        // Without `value`, the browser would collapse the spaces of the text.
+        <option key={option} value={option}>
+          {option}
+        </option>
       ))}
     </select>
   )

@@ -8,6 +8,12 @@ import { usersTexts } from './texts.ts'
 /** Built-in roles that exist per namespace, such as `reader@prod`. */
 const NAMESPACE_ROLES = ['client', 'reader', 'writer'] as const
 
+/**
+ * Starts the value of a custom role's option. A custom role may be named `writer`, and its option
+ * must not share a value with the built-in kind. No role's name has a colon.
+ */
+const CUSTOM_PREFIX = 'custom:'
+
 /** Returns the user-defined roles, without the built-in ones. */
 export function customRoles(roles: readonly RoleJson[]): readonly RoleJson[] {
   return roles.filter(
@@ -55,7 +61,9 @@ export function RoleFields({ roles, mayBeNone = false }: Props) {
             </option>
           ))}
           {customRoles(roles).map((option) => (
-            <option key={option.role}>{option.role}</option>
+            <option key={CUSTOM_PREFIX + option.role} value={CUSTOM_PREFIX + option.role}>
+              {option.role}
+            </option>
           ))}
           <option value="metrics">{kinds.metrics}</option>
           <option value="admin">{kinds.admin}</option>
@@ -96,5 +104,6 @@ export function NamespaceSelect({ all }: { all?: string }) {
  * `reader@prod`.
  */
 export function roleFromForm({ kind = '', namespace: id }: FormValues): string {
+  if (kind.startsWith(CUSTOM_PREFIX)) return kind.slice(CUSTOM_PREFIX.length)
   return id === undefined ? kind : `${kind}@${id}`
 }

@@ -52,13 +52,7 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
       }
     >
       <div class="access">
-        <p>
-          {isOpen
-            ? texts.disabled
-            : closedNamespaces
-              ? texts.partly(closedNamespaces.map(namespaceLabel))
-              : texts.enabled}
-        </p>
+        <p>{describeMode(access)}</p>
         {!isOpen && shownRoles.length > 0 && (
           <div class="quiet">
             {texts.anonymous}
@@ -87,6 +81,21 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
   )
 }
 
+/** Says where authentication is required. */
+function describeMode({ open, closedNamespaces, anonymousRoles, gaps }: AccessResponse): string {
+  const texts = accessTexts()
+  if (open) return texts.disabled
+  if (closedNamespaces !== null) {
+    const mode = texts.partly(closedNamespaces.map(namespaceLabel))
+    return gaps.length === 0 ? mode : `${mode} ${texts.hasAnonymousRoles}`
+  }
+  // Disabling authentication for one namespace gives anonymous clients its role `writer`.
+  const opened = anonymousRoles.flatMap((role) => /^writer@(.+)$/.exec(role)?.[1] ?? [])
+  if (opened.length > 0) return texts.enabledExcept(opened.map(namespaceLabel))
+  const hasRoles = anonymousRoles.some((role) => role !== 'metrics')
+  return hasRoles ? `${texts.enabled} ${texts.hasAnonymousRoles}` : texts.enabled
+}
+
 interface ChangeProps extends Omit<Props, 'roles'> {
   readonly what: 'close' | 'open'
   readonly onClose: () => void
@@ -110,7 +119,7 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
       await createUser(name, password, ADMIN_ROLE_NAME)
       setCreated(values)
     }
-    await callRoute(`POST /access/${what}`, { namespaceId: scope })
+    await callRoute(isEnabling ? 'POST /access/close' : 'POST /access/open', { namespaceId: scope })
     // If this fails, the console shows the sign-in form.
     if (needsAdmin) await signIn(name, password).catch(() => undefined)
     const label = scope === '' ? '' : namespaceLabel(scope)

@@ -208,6 +208,9 @@ export const accessTexts = defineTexts(
     title: 'Authentication',
     disabled: 'Disabled. Anyone who can reach this server has full access.',
     enabled: 'Enabled for all namespaces.',
+    enabledExcept: (namespaces: readonly string[]) =>
+      `Disabled for ${namespaces.join(', ')}, and enabled for the rest of the server.`,
+    hasAnonymousRoles: 'Anonymous clients still have the permissions below.',
     partly: (namespaces: readonly string[]) =>
       namespaces.length === 0
         ? 'Enabled for server administration only. All namespaces allow anonymous access.'
@@ -242,6 +245,8 @@ export const accessTexts = defineTexts(
     title: '鉴权',
     disabled: '未开启：能访问此服务器的任何人都拥有全部修改权限。',
     enabled: '已对所有命名空间开启。',
+    enabledExcept: (namespaces) => `${namespaces.join('、')} 已关闭鉴权，其余部分已开启。`,
+    hasAnonymousRoles: '匿名客户端仍有以下权限。',
     partly: (namespaces) =>
       namespaces.length === 0
         ? '仅对服务器管理操作开启，所有命名空间均允许匿名访问。'

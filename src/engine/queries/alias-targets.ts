@@ -69,16 +69,19 @@ export class AliasTargets {
    * default group, or else the only one in any group. Considers only what the user may read.
    */
   findServiceName(grant: Reader, namespace: NamespaceId, name: string): string | undefined {
+    const names = this.listServiceNames(grant, namespace, name)
+    if (names.length <= 1) return names[0]
+    throw invalid(`several groups have a service ${name}: use one of ${listNames(names)}`)
+  }
+
+  /** Returns the DNS names of the services that a label could mean. The default group wins. */
+  listServiceNames(grant: Reader, namespace: NamespaceId, name: string): readonly string[] {
     const { localNames } = this.#deps
     const refs = localNames
       .listNamesakes(namespace, name)
       .filter((ref) => grant.may({ verb: 'read', subject: 'naming', ...ref }))
     const inDefaultGroup = refs.filter(({ group }) => group === DEFAULT_GROUP)
-    const names = (inDefaultGroup.length > 0 ? inDefaultGroup : refs).map((ref) =>
-      localNames.nameOf(ref),
-    )
-    if (names.length <= 1) return names[0]
-    throw invalid(`several groups have a service ${name}: use one of ${listNames(names)}`)
+    return (inDefaultGroup.length > 0 ? inDefaultGroup : refs).map((ref) => localNames.nameOf(ref))
   }
 
   /** Returns a function that gives the status of a set's target, for one list of records. */

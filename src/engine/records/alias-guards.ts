@@ -5,9 +5,10 @@ import { PSEUDO_TYPE } from '../../core/dns/protocol.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import type { RecordDraft, SetChange } from '../../core/dns/stored/draft.ts'
 import { listSuffixes } from '../../core/dns/stored/names.ts'
-import { findAliasTarget } from '../../core/dns/stored/storage-format.ts'
+import { findAliasTarget, type RecordSet } from '../../core/dns/stored/storage-format.ts'
 import { isAddressType } from '../../core/dns/stored/values.ts'
 import { hasSecondary } from '../../core/dns/transfer/secondary-serial.ts'
+import { listNames } from '../../core/problems/list-names.ts'
 import type { Answer } from '../../core/risks/name-view.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { WriteRecords } from '../auth/actions.ts'
@@ -59,6 +60,25 @@ export function warnOfAlias(
   if (zone === undefined || deps.hasTransfers?.() !== true) return undefined
   const message = describeMissingAddress(name, zone)
   return { code: 'alias_not_transferred', name, others: [zone], message }
+}
+
+/** Warns of the static addresses that answer again, because the name has lost its ALIAS. */
+export function warnOfUncoveredAddresses(
+  name: string,
+  before: readonly RecordSet[] = [],
+  after: readonly RecordSet[] = [],
+): ChangeWarning | undefined {
+  if (findAliasTarget(before) === undefined || findAliasTarget(after) !== undefined)
+    return undefined
+  const hidden = new Set(addressesIn(before))
+  const others = addressesIn(after).filter((address) => hidden.has(address))
+  if (others.length === 0) return undefined
+  const message = `without its ALIAS, ${name} answers with its static addresses: ${listNames(others)}`
+  return { code: 'addresses_uncovered', name, others, message }
+}
+
+function addressesIn(sets: readonly RecordSet[]): readonly string[] {
+  return sets.flatMap(({ type, values }) => (isAddressType(type) ? values : []))
 }
 
 /** Returns the name's stored zone, unless the name has a static address. */

@@ -39,7 +39,12 @@ import type { ZoneKeys } from './zone-keys.ts'
 import type { ChangeWarning } from '../../core/dns/stored/change-warning.ts'
 import { warnOfTransfers } from './transfer-warnings.ts'
 import type { ImportBudget } from '../../core/dns/stored/import-budget.ts'
-import { checkNewAlias, warnOfAlias, type AliasGuardDeps } from './alias-guards.ts'
+import {
+  checkNewAlias,
+  warnOfAlias,
+  warnOfUncoveredAddresses,
+  type AliasGuardDeps,
+} from './alias-guards.ts'
 import type { RiskReport } from '../../core/risks/risk.ts'
 import type { Guard } from '../guard/guard.ts'
 import { throwIfRefused } from '../../core/risks/refusal.ts'
@@ -429,6 +434,8 @@ function* summarize(
       const warning = warnOfAlias(deps, draft, change)
       if (warning && warnings.size < LISTED_MAX) warnings.set(change.name, warning)
     }
+    const uncovered = warnOfUncoveredAddresses(step.name, step.before?.sets, step.after?.sets)
+    if (uncovered && warnings.size < LISTED_MAX) warnings.set(step.name, uncovered)
     yield undefined
   }
   if (draft.zones.size + warnings.size === 0) return { changes, counts }

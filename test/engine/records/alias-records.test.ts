@@ -153,6 +153,16 @@ test('a secondary needs a static address', async () => {
   ])
 })
 
+test('deleting an ALIAS warns of the static addresses that answer again', async () => {
+  const site = await startShop()
+  await site.run('add old.lan 192.0.2.9')
+  for (const name of ['old.lan', 'new.lan']) await site.run(`set ${name} ALIAS shop.nacos`)
+  expect((await site.run('delete old.lan ALIAS')).warnings).toMatchObject([
+    { code: 'addresses_uncovered', name: 'old.lan.', others: ['192.0.2.9'] },
+  ])
+  expect((await site.run('set new.lan 192.0.2.8')).warnings).toBeUndefined()
+})
+
 test('an export keeps the ALIAS, with or without its comments', async () => {
   const site = await startShop()
   const text = await site.export('lan.')

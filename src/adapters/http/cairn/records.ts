@@ -188,16 +188,18 @@ function changeEndpoint(deps: HttpDeps, method: keyof typeof ACTIONS): AnyEndpoi
       const values = text.split('\n').flatMap((line) => line.trim() || [])
       // Parsing many values takes milliseconds, so it follows the authorization.
       const isAlias = !isDelete && ALIAS_TYPES.has(typed.type ?? TYPE.CNAME)
+      const needsService = typed.type === PSEUDO_TYPE.ALIAS
       const completed = isAlias
-        ? values.map((it) => readTarget(deps, grant, it, namespace))
+        ? values.map((it) => readTarget(deps, grant, it, { namespace, needsService }))
         : values
       const edits = parseEdits({ ...typed, name, action, values: completed })
       const checkPrerequisites = (tree: RecordTree): void =>
         precondition(readSets(tree, name, edits))
       const [target = ''] = isAlias ? values : []
+      const services = target ? deps.aliasTargets.listServiceNames(grant, namespace, target) : []
       const doubts = [
         ...warnOfLabel(store.tree, grant, typed.name),
-        ...warnOfLabel(store.tree, grant, target, completed[0]),
+        ...(needsService ? [] : warnOfLabel(store.tree, grant, target, completed[0], services)),
         ...warnOfUnknownTarget(deps, target, completed[0]),
       ]
       const assess = assessorFor(deps, grant, risks, isDelete ? 'deletion' : 'edit')
@@ -225,17 +227,20 @@ export function readName(
   return grant.mayAccessRecords('read', full, false) ? full : name
 }
 
-/** Completes an alias's target of one label: to a host that exists, or else to a service. */
+/**
+ * Completes an alias's target of one label: to a host that exists, or else to a service. An ALIAS
+ * cannot point to a host, so it takes the service first.
+ */
 function readTarget(
   { records, aliasTargets }: HttpDeps,
   grant: Grant<WriteRecords>,
   text: string,
-  namespace: NamespaceId,
+  { namespace, needsService }: { namespace: NamespaceId; needsService: boolean },
 ): string {
   if (text.includes('.')) return text
   const { tree } = records.store
   const host = /^[a-z][a-z\d-]*$/.test(text) ? readName(tree, grant, text) : text
-  if (tree.nodes.get(host)?.entry !== undefined) return host
+  if (!needsService && tree.nodes.get(host)?.entry !== undefined) return host
   return aliasTargets.findServiceName(grant, namespace, text) ?? host
 }
 
@@ -253,20 +258,25 @@ function warnOfUnknownTarget(
   return [{ code: 'unknown_target', name, others: [], message }]
 }
 
-/** Returns a warning if a text is one label that could mean another host than it is `taken` for. */
+/**
+ * Returns a warning if a text is one label that could mean something else than it is `taken` for:
+ * another host, or one of `services`.
+ */
 function warnOfLabel(
   tree: RecordTree,
   grant: Grant<WriteRecords>,
   text: string,
   taken = text,
+  services: readonly string[] = [],
 ): readonly ChangeWarning[] {
   if (!/^[\w-]+$/.test(text)) return []
   const name = readName(tree, grant, taken)
-  const others = tree
+  const hosts = tree
     .listHosts(parseRecordName(text))
     .filter((host) => host !== name && grant.mayAccessRecords('read', host, false))
     .take(NAMESAKES_MAX)
     .toArray()
+  const others = [...hosts, ...services.map(parseRecordName).filter((other) => other !== name)]
   const message = `${text} means ${name} here, not ${others.join(' or ')}; use full names`
   return others.length === 0 ? [] : [{ code: 'ambiguous_label', name, others, message }]
 }

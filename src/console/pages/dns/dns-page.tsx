@@ -10,6 +10,7 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { DnsAnswerPanel } from './answer.tsx'
 import { ForwardingPanel } from './forwarding.tsx'
 import { DnsQueryForm } from './query-form.tsx'
+import { HostNamesake } from './host-namesake.tsx'
 import { InstanceReasons } from './instance-reasons.tsx'
 import { useServiceMatch } from './service-match.ts'
 import { dnsTexts } from './texts.tsx'
@@ -86,6 +87,7 @@ function Lookup({ name, type, client }: LookupProps) {
           {(explanation) => (
             <>
               <ScopeNote explanation={explanation} otherGroups={services.slice(1)} />
+              <HostNamesake typed={name} explained={explanation.name} />
               <div class="columns answered">
                 <DnsAnswerPanel explanation={explanation} />
                 {explanation.service !== undefined && <InstanceReasons explanation={explanation} />}

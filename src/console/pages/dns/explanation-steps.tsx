@@ -125,7 +125,7 @@ function aliasSteps({
 function placeSteps(explanation: DnsExplainResponse): readonly ExplanationStep[] {
   const { forwarded, hidden, place, sourceDetails } = explanation
   const texts = dnsTexts()
-  if (hidden !== undefined) return [{ title: texts.hidden, detail: texts.hiddenDetail(hidden) }]
+  if (hidden !== undefined) return [{ title: texts.hiddenDetail(hidden) }]
   if (forwarded !== undefined) return forwardedSteps(forwarded)
   if (place.kind !== 'records' && place.kind !== 'wildcard' && place.kind !== 'redirected')
     return []

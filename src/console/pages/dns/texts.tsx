@@ -43,6 +43,8 @@ export const dnsTexts = defineTexts(
       `Enter a service in namespace ${namespace}, or any domain name, URL or IP address.`,
     otherNamespace: (actual: string, selected: string) =>
       `This name belongs to namespace ${actual}, not to the selected namespace ${selected}.`,
+    alsoHost: (label: string) =>
+      `This page shows the service. In DNS records, ${label} means the host:`,
     otherGroups: 'Other groups with a service of this name:',
     name: 'Name',
     type: 'Type',
@@ -93,7 +95,7 @@ export const dnsTexts = defineTexts(
         : 'clients may not see a change until the cached answer expires',
     hidden: 'You do not have permission to view this service',
     hiddenDetail: (records: number): string =>
-      `clients receive ${plural(records, 'record', 'records')}`,
+      `Clients receive ${plural(records, 'record', 'records')}`,
     nameKinds: NAME_KINDS_EN,
     hidesRecord: 'that zone hides the stored record of this name',
     whyNot: 'Why there is no answer',
@@ -138,6 +140,7 @@ export const dnsTexts = defineTexts(
       `查看 DNS 向客户端返回的结果及原因。可输入命名空间 ${namespace} 中的服务名，或任意域名、URL、IP 地址。`,
     otherNamespace: (actual, selected) =>
       `该域名属于命名空间 ${actual}，而不是当前的 ${selected}。`,
+    alsoHost: (label) => `此页面显示的是服务。在 DNS 记录中，${label} 指的是主机：`,
     otherGroups: '以下分组也有同名服务：',
     name: '域名',
     type: '类型',

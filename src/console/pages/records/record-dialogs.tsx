@@ -164,12 +164,20 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
       {isExisting && type === 'CNAME' && type !== initial['type'] && (
         <p class="note warn">{texts.replacesAddresses}</p>
       )}
-      <FormField
-        label={texts.ttlField}
-        name="ttl"
-        defaultValue={initial['ttl']}
-        placeholder={isExisting && type === initial['type'] ? initial['ttl'] : DEFAULT_TTL}
-      />
+      {type === 'ALIAS' && /^A+$/.test(initial['type'] ?? '') && (
+        <p class="note warn">{texts.keepsAddresses}</p>
+      )}
+      {type === 'ALIAS' ? (
+        // DNS serves the TTL of the service, so the stored one is neither shown nor changed.
+        <input type="hidden" name="ttl" value={initial['ttl']} />
+      ) : (
+        <FormField
+          label={texts.ttlField}
+          name="ttl"
+          defaultValue={initial['ttl']}
+          placeholder={isExisting && type === initial['type'] ? initial['ttl'] : DEFAULT_TTL}
+        />
+      )}
       <FormField label={texts.note} name="note" defaultValue={initial['note']} maxLength={200} />
       {(['reverse', 'short'] as const).map(
         (box) =>

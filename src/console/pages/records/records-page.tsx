@@ -138,7 +138,7 @@ function Row({ set, onEdit, refetch }: RowActions & { set: RecordSetJson }) {
           {set.target && <Target {...set.target} />}
         </div>
       </td>
-      <td class="num narrow">{ttl}</td>
+      <td class="num narrow">{type === 'ALIAS' ? texts.ttlOfService : ttl}</td>
       <td class="num record-actions">
         <a class="quiet nowrap" href={linkTo(['records', name])}>
           {callerTexts().callers}

@@ -7,10 +7,11 @@ export interface ChangeWarning {
     | 'reverse_dropped'
     | 'leaves_transfer'
     | 'beside_alias'
+    | 'addresses_uncovered'
     | 'alias_not_transferred'
   /** The label, name or zone that the warning is about. */
   readonly name: string
-  /** The other hosts, the full name, the new address, the transferred zone or the service. */
+  /** The other hosts, the full name, the addresses, the transferred zone or the service. */
   readonly others: readonly string[]
   readonly message: string
 }

@@ -226,6 +226,12 @@ test("an alias's target of one label is an existing host, or else a service", as
   expect(await run('record', 'add', 'a.lan', 'nas')).toContain('CNAME nas.lan.')
   expect(await run('record', 'add', 'b.lan', 'orders')).toContain('CNAME orders.nacos.')
   expect(await run('record', 'add', 'c.lan', 'ALIAS', 'orders')).toContain('ALIAS orders.nacos.')
+  expect(await run('record', 'add', 'i.lan', 'nas')).toContain(
+    'means nas.lan. here, not nas.nacos.',
+  )
+  const alias = await run('record', 'add', 'j.lan', 'ALIAS', 'nas')
+  expect(alias).toContain('ALIAS nas.nacos.')
+  expect(alias).not.toContain('use full names')
   expect(await run('record', 'add', 'd.lan', 'pay')).toMatch(/CNAME pay\.\S+\.nacos\./)
   expect(await run('record', 'add', 'f.lan', 'Orders')).toContain('CNAME orders.nacos.')
   expect(await run('record', 'add', 'g.lan', 'ordrs')).toContain('no host or service here')

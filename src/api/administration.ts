@@ -173,6 +173,10 @@ export interface SettingsResponse {
     readonly value: string | null
     /** The source of the value: `default`, a file position, an environment variable or a flag. */
     readonly from: string
+    /** Present for a secret that is empty. */
+    readonly isUnset?: true | undefined
+    /** Present if a reload has found another value, which takes effect only with a restart. */
+    readonly needsRestart?: true | undefined
   }[]
 }
 

@@ -216,6 +216,7 @@ export interface HttpDeps
     readonly key: string
     readonly formatted: string
     readonly isSecret: boolean
+    readonly needsRestart?: true
     readonly origin: string
   }[]
   /** Cairn's own version. */

@@ -3,17 +3,22 @@ import type { HttpDeps } from '../dependencies.ts'
 import { admin } from '../auth-actions.ts'
 import { jsonReply } from './json-replies.ts'
 
+/** An empty string, list or table. */
+const EMPTY_TOML = /^(?:""|\[\s*\]|\{\s*\})$/
+
 /**
  * Returns the endpoint that lists the settings this server has loaded, as `cairn settings` prints
  * them. Secret values are omitted.
  */
 export function settingsEndpoint(deps: Pick<HttpDeps, 'settings'>): AnyEndpoint {
   const rows = () =>
-    deps.settings().map(({ key, formatted, isSecret, origin }) => {
+    deps.settings().map(({ key, formatted, isSecret, origin, needsRestart }) => {
       return {
         name: key,
         value: isSecret ? null : formatted,
         from: origin,
+        isUnset: (isSecret && EMPTY_TOML.test(formatted)) || undefined,
+        needsRestart,
       }
     })
   return apiEndpoint({

@@ -29,8 +29,12 @@ export function SettingsPage() {
 function SettingsPanel() {
   const texts = settingsTexts()
   const query = useQuery('GET /settings')
+  const pending = query.value?.settings.filter(({ needsRestart }) => needsRestart) ?? []
   return (
     <section class="panel">
+      {pending.length > 0 && (
+        <p class="note warn within">{texts.restartPending(pending.map(({ name }) => name))}</p>
+      )}
       <div class="filters">
         <Filter label={texts.filter} hint={texts.hint} />
       </div>
@@ -55,7 +59,7 @@ function List({ settings }: SettingsResponse) {
           caption={texts.title}
           heads={[texts.name, texts.value, [texts.source, 'narrow']]}
         >
-          {rows.map(({ name, value, from }) => (
+          {rows.map(({ name, value, from, isUnset, needsRestart }) => (
             <tr key={name}>
               <td class="setting mono">
                 {name.split(/(?<=[._])/).map((part) => (
@@ -65,7 +69,10 @@ function List({ settings }: SettingsResponse) {
                   </>
                 ))}
               </td>
-              <td class="setting mono">{value ?? <span class="faint">{texts.secret}</span>}</td>
+              <td class="setting mono">
+                {value ?? <span class="faint">{isUnset ? texts.unset : texts.secret}</span>}
+                {needsRestart && <span class="tag warn long after">{texts.untilRestart}</span>}
+              </td>
               <td class={`setting narrow ${from === DEFAULT ? 'faint' : ''}`}>
                 {from === DEFAULT ? texts.byDefault : from}
               </td>

@@ -72,7 +72,7 @@ export interface ConsolePage {
   readonly component: ComponentType<{ path: readonly string[] }>
 }
 
-/** All pages in menu order. The first is the default page. */
+/** All pages in menu order. */
 export const PAGES: readonly ConsolePage[] = [
   {
     at: 'overview',
@@ -169,8 +169,18 @@ export const PAGES: readonly ConsolePage[] = [
   },
 ]
 
+/**
+ * Returns the route of the page on which the current user starts. The overview needs a namespace,
+ * which a role for DNS records does not include.
+ */
+export function startRoute(): string {
+  const hasOnlyRecords = me.value?.namespaces.length === 0 && me.value.mayReadRecords === true
+  return hasOnlyRecords ? 'records' : 'overview'
+}
+
 /** Returns the pages that the current user may open, in menu order. */
 export function visiblePages(): readonly ConsolePage[] {
   const permitted = { admin: me.value?.isAdmin, records: me.value?.mayReadRecords }
-  return PAGES.filter(({ needs }) => needs === undefined || permitted[needs] !== false)
+  const pages = PAGES.filter(({ needs }) => needs === undefined || permitted[needs] !== false)
+  return pages.filter(({ at }) => at !== 'overview' || startRoute() === at)
 }

@@ -1,7 +1,7 @@
 import { useEffect } from 'preact/hooks'
 import { isAccessRevoked, liveness } from '../api/live.ts'
 import { isUpdated, me, meError, namespace, loadMe, viewer, wantsSignIn } from '../api/me.ts'
-import { PAGES, visiblePages, type ConsolePage } from '../pages.tsx'
+import { PAGES, startRoute, visiblePages, type ConsolePage } from '../pages.tsx'
 import { cliCommand } from '../components/cli-command.ts'
 import { CairnLogo, Icon } from '../components/icon.tsx'
 import { NeededPermission, QueryError } from '../components/query-result.tsx'
@@ -42,7 +42,8 @@ const settingsPages = () => visiblePages().filter(({ isSetting }) => isSetting =
 export function Shell() {
   const texts = shellTexts()
   const [at, ...path] = currentRoute.value.path
-  const segment = at === undefined ? PAGES[0]?.at : (NACOS_PAGES[at] ?? at)
+  const requested = at === undefined ? 'overview' : (NACOS_PAGES[at] ?? at)
+  const segment = requested === 'overview' ? startRoute() : requested
   const page = PAGES.find((entry) => entry.at === segment)
   const name = page?.name()
   const isStale = liveness.value.state === 'lost'

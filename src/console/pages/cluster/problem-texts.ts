@@ -2,9 +2,14 @@ import type { ClusterProblemJson } from '../../../api/cluster.ts'
 import { defineTexts, plural } from '../../i18n.ts'
 import { CHINESE_PROBLEMS, type ProblemDescription } from './chinese-problems.ts'
 
+/** A message may end in an error's text, which has no full stop. Another sentence follows it. */
+function asSentence(text: string, fullStop: string): string {
+  return /[.!?。！？]$/.test(text) ? text : text + fullStop
+}
+
 /** The server words each problem in English. */
 function inEnglish({ message, effect, advice }: ClusterProblemJson): ProblemDescription {
-  return [message, effect, `${advice}:`]
+  return [asSentence(message, '.'), effect, `${advice}:`]
 }
 
 function inChinese(problem: ClusterProblemJson): ProblemDescription {
@@ -22,7 +27,7 @@ function inChinese(problem: ClusterProblemJson): ProblemDescription {
       /\{(\w+)\}/g,
       (all, name: string) => fields[name]?.slice(0, 10).join('、') ?? all,
     )
-  return [fill(texts[0]), texts[1], fill(texts[2])]
+  return [asSentence(fill(texts[0]), '。'), texts[1], fill(texts[2])]
 }
 
 export const problemTexts = defineTexts(

@@ -124,7 +124,7 @@ function PermissionsPanel({ user, roles, everybody, refetch, onGrant }: Permissi
                 <RolePermissions role={role} roles={roles} />
               </td>
               <td>
-                <span class="tag long" title={role}>
+                <span class="tag long role" title={role}>
                   {roleLabel(role)}
                 </span>
               </td>

@@ -106,7 +106,11 @@ function Accounts({ accounts }: { accounts: readonly User[] }) {
             </td>
             <td>
               {roles.map((role) => (
-                <span key={role} class={`tag long${role === 'admin' ? ' good' : ''}`} title={role}>
+                <span
+                  key={role}
+                  class={`tag long role${role === 'admin' ? ' good' : ''}`}
+                  title={role}
+                >
                   {roleLabel(role)}
                 </span>
               ))}

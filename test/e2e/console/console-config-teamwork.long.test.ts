@@ -267,9 +267,9 @@ describe.skipIf(!HAS_CHROMIUM)(
       await page.getByText('Format: text → yaml · Description: Not set → Archived').waitFor()
       await page.getByRole('row', { name: /bad.json.*This namespace will reject/ }).waitFor()
       expect(await page.locator('.left-out li').allTextContents()).toEqual(['G/gbk.txt'])
-      await page.getByLabel('Select bad.json').uncheck()
       await page.getByLabel('Select same').check()
       await button(page, 'Import 1 config into strict').click()
+      await confirm(page, 'Skip and continue')
       await page.getByText('Imported 1 config').waitFor()
       expect(await site().read('same', strict)).toMatchObject({
         published: { type: 'yaml' },

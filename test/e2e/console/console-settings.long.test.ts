@@ -45,10 +45,11 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.getByRole('button', { name: 'Clone…' }).press('Enter')
       await page.getByLabel('Target namespace').selectOption('prod')
       await page.getByRole('dialog').getByRole('button', { name: 'Preview' }).press('Enter')
-      await page.getByRole('button', { name: `Clone 2 configs to ${EVIL}` }).press('Enter')
-      await page.getByText('Cloned 1 of 2 configs').waitFor()
       // The strict namespace rejects invalid content.
       await page.getByRole('row', { name: 'b.json' }).locator('.state.bad').waitFor()
+      await page.getByRole('button', { name: `Clone 1 config to ${EVIL}` }).press('Enter')
+      await page.getByRole('button', { name: 'Skip and continue' }).press('Enter')
+      await page.getByText('Cloned 1 config').waitFor()
       expect(await read('a.json')).toBe('{}')
       await page.getByRole('button', { name: 'Undo' }).press('Enter')
       await page.getByText('Changes undone').waitFor()

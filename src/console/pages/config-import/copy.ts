@@ -1,9 +1,15 @@
 import { signal } from '@preact/signals'
 import type { ConfigResponse } from '../../../api/configs.ts'
 import { callRoute, isStaleWrite } from '../../api/client.ts'
-import { toastOnError, userErrorMessage } from '../../components/error-toast.ts'
+import { describeFailures } from '../../components/bulk-failures.ts'
+import { userErrorMessage } from '../../components/error-toast.ts'
 import { toast, toastFailure } from '../../foundation/toast.tsx'
-import { fetchConfig, postConfig, type ConfigIdParams } from '../config-list/publish.ts'
+import {
+  configLabel,
+  fetchConfig,
+  postConfig,
+  type ConfigIdParams,
+} from '../config-list/publish.ts'
 import { revertConfig, type WrittenConfig } from '../config-list/revert.ts'
 import { copiedDetails, type CopyOperation, type ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
@@ -31,20 +37,17 @@ export function namespaceReader(namespaceId: string): ImportSource['read'] {
     callRoute('GET /config', { namespaceId, groupName: group, dataId: name })
 }
 
-/**
- * Processes items in concurrent batches and reports progress. Returns false if the user stopped it.
- */
+/** Processes items in concurrent batches and reports progress, until the user stops it. */
 async function runInBatches<Item>(
   items: readonly Item[],
   run: (item: Item) => Promise<void>,
-): Promise<boolean> {
+): Promise<void> {
   copyProgress.value = { done: 0, all: items.length, isStopped: false }
   try {
     for (let at = 0; at < items.length && !copyProgress.value.isStopped; at += CONCURRENCY) {
       await Promise.all(items.slice(at, at + CONCURRENCY).map(run))
       copyProgress.value = { ...copyProgress.value, done: Math.min(at + CONCURRENCY, items.length) }
     }
-    return !copyProgress.value.isStopped
   } finally {
     copyProgress.value = undefined
   }
@@ -116,13 +119,32 @@ async function copy(
   return { configId, before, after }
 }
 
+/**
+ * Reverts each copy, also after one has failed, and reports which were not reverted. Undo is then
+ * offered again for the rest, except for the configs that somebody has changed since.
+ */
 async function undo(copied: readonly CopyRecord[]): Promise<void> {
   const texts = importTexts()
-  const undoing = async (): Promise<void> => {
-    const isComplete = await runInBatches(copied, ({ configId, before, after }) =>
-      revertConfig(configId, before, after, texts.undoNote),
-    )
-    if (isComplete) toast(texts.isUndone)
-  }
-  await toastOnError(undoing())
+  const remaining = new Set(copied)
+  const failed = new Map<string, string>()
+  let undone = 0
+  await runInBatches(copied, async (record) => {
+    const { configId, before, after } = record
+    try {
+      await revertConfig(configId, before, after, texts.undoNote)
+      undone++
+      remaining.delete(record)
+    } catch (error) {
+      if (isStaleWrite(error)) remaining.delete(record)
+      const reason = isStaleWrite(error) ? texts.changedSinceCopy : userErrorMessage(error)
+      failed.set(configLabel(configId.groupName, configId.dataId), reason)
+    }
+  })
+  if (undone === copied.length) return toast(texts.isUndone)
+  toastFailure(
+    [texts.partlyUndone(texts.count(undone, copied.length)), ...describeFailures(failed)].join(
+      ' · ',
+    ),
+    remaining.size === 0 ? undefined : () => void undo([...remaining]),
+  )
 }

@@ -28,7 +28,9 @@ effect(() => {
   archive.value = undefined
 })
 
-async function openArchive(file: File): Promise<void> {
+async function openArchive(chosen: File): Promise<void> {
+  // Each check uploads the archive again, and the file on the disk may have changed by then.
+  const file = new File([await chosen.arrayBuffer()], chosen.name)
   const params = { namespaceId: namespaceId.value }
   const { configs, others: skipped } = await upload('POST /configs/unpack', params, file)
   const byKey = new Map(configs.map((config) => [configRowKey(config), config]))
@@ -39,6 +41,7 @@ async function openArchive(file: File): Promise<void> {
     isArchive: true,
     isCut: false,
     skipped,
+    check: (id) => checkArchive(file, id),
     read: async (offer) => {
       const config = byKey.get(configRowKey(offer))
       return {
@@ -47,6 +50,19 @@ async function openArchive(file: File): Promise<void> {
       }
     },
   }
+}
+
+/** The last check. The server reads one archive at a time, so the next must wait for it. */
+let lastCheck: Promise<unknown> = Promise.resolve()
+
+async function checkArchive(file: File, id: string): Promise<ReadonlyMap<string, string>> {
+  const params = { namespaceId: id, singly: true }
+  const check = lastCheck.then(() => upload('POST /configs/check-archive', params, file))
+  lastCheck = check.catch(() => undefined)
+  const { invalid } = await check
+  return new Map(
+    invalid.map(({ group, dataId: name, reason }) => [configRowKey({ group, name }), reason]),
+  )
 }
 
 function toOffer(config: UnpackResponse['configs'][number]): ImportSource['offers'][number] {

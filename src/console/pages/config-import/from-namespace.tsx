@@ -11,6 +11,9 @@ import { namespaceReader } from './copy.ts'
 import { renameSource, type ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
 
+/** Events announce only the changes of the selected namespace, which is the target. */
+const POLL_MS = 5_000
+
 /** Compares the configs of this namespace with those of another. */
 export function FromNamespace() {
   const texts = importTexts()
@@ -59,7 +62,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
   const name = namespaceLabel(id)
   const isRenamed = names !== undefined && hasRenames(names)
   const texts = importTexts()
-  const sourceQuery = useQuery('GET /configs', { namespaceId: id }, 'once')
+  const sourceQuery = useQuery('GET /configs', { namespaceId: id }, POLL_MS)
   const { path, query } = currentRoute.value
   const reversed = { namespace: id, from: namespaceId.value, chosen: '' }
   const href = linkTo(path, { ...Object.fromEntries(query), ...reversed })
@@ -68,7 +71,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
     const { count, configs } = sourceQuery.value
     const offers = configs.filter(({ isGrayOnly }) => !isGrayOnly)
     const only = names && new Set(names.keys())
-    const other = { id, mayWrite: mayWriteConfigs, href, refetch: sourceQuery.refetch }
+    const other = { id, mayWrite: mayWriteConfigs, href }
     const whole = {
       name,
       isArchive: false,
@@ -76,6 +79,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
       isCut: count > configs.length,
       only,
       read: namespaceReader(id),
+      refetch: sourceQuery.refetch,
     }
     return isRenamed ? renameSource(whole, names) : { ...whole, other }
   }, [sourceQuery.value, names, name, mayWriteConfigs, href])

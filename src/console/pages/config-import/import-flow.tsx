@@ -3,13 +3,11 @@ import { useMemo, useState } from 'preact/hooks'
 import { mayWriteConfigs, namespaceName } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
-import { readOnlyReason } from '../../components/error-toast.ts'
+import { readOnlyReason, toastOnError } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
-import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { ChangeMessageField } from '../config-detail/change-message.tsx'
-import { configTexts } from '../config-detail/texts.ts'
 import { configsTexts } from '../config-list/texts.ts'
 import { copyConfigs, copyProgress, namespaceReader, stopCopying } from './copy.ts'
 import { ConfigDiff } from './config-diff.tsx'
@@ -22,13 +20,14 @@ import {
   type ImportSource,
   type ImportStep,
 } from './plan.ts'
+import { confirmPlainText, confirmSkipping } from './questions.ts'
 import { ImportSteps, type StepSelection } from './steps.tsx'
 import { importTexts } from './texts.ts'
 import { useComparison, type Comparison } from './use-comparison.ts'
 import { useRejections } from './use-rejections.ts'
 
 const NONE: ReadonlyMap<string, string> = new Map()
-const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0 }
+const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0, gray: new Set() }
 
 interface Props {
   readonly title: string
@@ -61,10 +60,15 @@ export function ImportFlow({ title, source, children }: Props) {
       step.offer !== undefined &&
       (configKey === null ? selection.isTicked(step) : step.key === configKey),
   )
-  const replaced = selected.filter((step) => step.local !== undefined).length
   const openStep = plan.steps.find(({ key }) => key === configKey)
   const steps = { all: plan.steps, selected, openStep }
-  const { targets, problemOf, successes, review } = useCopying(source, steps, localQuery)
+  const { targets, problemOf, isRejected, successes, review } = useCopying(
+    source,
+    steps,
+    localQuery,
+  )
+  const copied = selected.filter(({ key }) => !isRejected(key))
+  const replaced = copied.filter((step) => step.local !== undefined).length
   const isTruncated = source.isCut || count > (configs?.length ?? 0)
   return (
     <>
@@ -81,6 +85,9 @@ export function ImportFlow({ title, source, children }: Props) {
       <Progress />
       {hasCipherConfigs(source) && <p class="note warn above">{texts.cipherWarning}</p>}
       {isTruncated && <p class="note warn above">{texts.truncated}</p>}
+      {copied.some(({ key }) => plan.gray.has(key)) && (
+        <p class="note warn above">{texts.grayContinues}</p>
+      )}
       {configKey === null ? (
         <section class="panel">
           <div class="filters">
@@ -88,7 +95,7 @@ export function ImportFlow({ title, source, children }: Props) {
             <SelectionNotice {...source} />
           </div>
           <QueryResult query={localQuery}>
-            {() => <ImportSteps {...{ plan, problemOf, choice: selection, source }} />}
+            {() => <ImportSteps {...{ plan, problemOf, isRejected, choice: selection, source }} />}
           </QueryResult>
         </section>
       ) : (
@@ -121,6 +128,7 @@ interface Copying {
   readonly targets: readonly Target[]
   /** Returns why a config was not copied, or why it cannot be. */
   readonly problemOf: (key: string) => string | undefined
+  readonly isRejected: (key: string) => boolean
   /** Counts the copies that had no error. An open diff is loaded again after each. */
   readonly successes: number
   /** Records that the user is looking at a config's diff, which ends its error. */
@@ -143,45 +151,40 @@ function useCopying(
     refetch()
   }
   const labels = source.isArchive ? texts.importing : texts.copying
+  const rejections = useRejections(source, all)
+  const isRejected: Copying['isRejected'] = (key) => rejections.known.has(key)
   const copy = async (message: string): Promise<void> => {
-    if (!(await confirmPlainText(selected.filter(losesEncryption)))) return
+    // The write of a single config is its own check.
+    const rejected = openStep === undefined ? await rejections.check(selected) : NONE
+    const valid = selected.filter(({ key }) => !rejected.has(key))
+    if (valid.length === 0 || !(await confirmSkipping(rejected))) return
+    if (!(await confirmPlainText(valid.filter(losesEncryption)))) return
     const reason = message || labels.from(source.name)
-    const copies = selected.map((step) => ({ ...step, compared: comparison.revisionsOf(step.key) }))
+    const copies = valid.map((step) => ({ ...step, compared: comparison.revisionsOf(step.key) }))
     finish(await copyConfigs(namespaceId.value, source, copies, reason, labels.done))
   }
   const to = namespaceName.value
-  const label = openStep === undefined ? labels.multiple(selected.length, to) : labels.single(to)
+  const count = selected.filter((step) => step === openStep || !isRejected(step.key)).length
+  const label = openStep === undefined ? labels.multiple(count, to) : labels.single(to)
   const targets = [
     ...(openStep
       ? reverseTargets(source, openStep, comparison.revisionsOf(openStep.key), finish)
       : []),
-    ...(selected.length > 0 ? [{ label, mayWrite: mayWriteConfigs.value, copy }] : []),
+    ...(count > 0 ? [{ label, mayWrite: mayWriteConfigs.value, copy }] : []),
   ]
   const review: Copying['review'] = (key, revisions) => {
     comparison.review(key, revisions)
     setFailed((before) => new Map([...before].filter(([other]) => other !== key)))
-    // The list must not be older than the diff, or the config would count as changed again.
+    // The lists must not be older than the diff, or the config would count as changed again.
     refetch()
+    source.refetch?.()
   }
-  const rejections = useRejections(source, all)
   const problemOf: Copying['problemOf'] = (key) => {
     if (comparison.hasChanged(key)) return texts.hasChanged
-    const rejection = rejections.get(key)
+    const rejection = rejections.known.get(key)
     return failed.get(key) ?? (rejection && texts.willBeRejected(rejection))
   }
-  return { targets, problemOf, successes, review }
-}
-
-/**
- * Asks before plain text replaces the encrypted configs of `steps`. Resolves to false if the user
- * cancels, and to true without a question if there are no steps.
- */
-async function confirmPlainText(steps: readonly ImportStep[]): Promise<boolean> {
-  const [first] = steps
-  if (first === undefined) return true
-  const { confirmPlainText: title, publishAnyway: confirmText } = configTexts()
-  const text = importTexts().plainTextReason(steps.length, first.key)
-  return confirmDialog({ title, text, confirmText })
+  return { targets, problemOf, isRejected, successes, review }
 }
 
 /**
@@ -203,13 +206,13 @@ function ReverseLink({ name, other }: ImportSource) {
  * or if the current namespace lacks the config.
  */
 function reverseTargets(
-  { name, other }: ImportSource,
+  { name, other, refetch }: ImportSource,
   step: ImportStep,
   { source, target }: ComparedRevisions,
   finish: (errors: ReadonlyMap<string, string>) => void,
 ): readonly Target[] {
   if (other === undefined || step.local === undefined) return []
-  const { id, mayWrite, refetch } = other
+  const { id, mayWrite } = other
   const { copying } = importTexts()
   const copy = async (message: string): Promise<void> => {
     const isLosing = losesEncryption({ offer: step.local, local: step.offer })
@@ -223,7 +226,7 @@ function reverseTargets(
       copying.done,
     )
     finish(failed)
-    refetch()
+    refetch?.()
   }
   return [{ label: copying.single(name), mayWrite, copy }]
 }
@@ -286,13 +289,20 @@ function Actions({
   children: ComponentChildren
 }) {
   const [message, setMessage] = useState('')
+  // The checks and questions come before the copy has a progress.
+  const [isBusy, setBusy] = useState(false)
+  const start = async (copy: Target['copy']): Promise<void> => {
+    setBusy(true)
+    await toastOnError(copy(message))
+    setBusy(false)
+  }
   return (
     <div class="actions">
       {targets.length > 0 && <ChangeMessageField value={message} write={setMessage} />}
       {note !== '' && <span class="quiet">{note}</span>}
       {children}
       {targets.map(({ label, mayWrite, copy }, i) => {
-        const isReady = mayWrite && copyProgress.value === undefined
+        const isReady = mayWrite && !isBusy && copyProgress.value === undefined
         return (
           <button
             key={label}
@@ -300,7 +310,7 @@ function Actions({
             class={i === targets.length - 1 ? 'button main' : 'button'}
             aria-disabled={!isReady}
             title={readOnlyReason(mayWrite)}
-            onClick={() => isReady && void copy(message)}
+            onClick={() => isReady && void start(copy)}
           >
             {label}
           </button>

@@ -43,6 +43,10 @@ export interface ImportSource {
   /** If set, only the configs with these keys (`group/name`) are imported. */
   readonly only?: ReadonlySet<string> | undefined
   readonly read: (offer: SourceEntry) => Promise<SourceConfig>
+  /** Asks the server why it would refuse each config, by key. Only an archive has this. */
+  readonly check?: (namespaceId: string) => Promise<ReadonlyMap<string, string>>
+  /** Reloads `offers` after they have changed. An archive cannot change. */
+  readonly refetch?: () => void
   /** The source namespace, or undefined for an archive. */
   readonly other?: SourceNamespace
 }
@@ -55,8 +59,6 @@ interface SourceNamespace {
   readonly mayWrite: boolean
   /** The link to the same comparison from the source namespace's side. */
   readonly href: string
-  /** Reloads the source namespace's configs after they have changed. */
-  readonly refetch: () => void
 }
 
 /**
@@ -124,6 +126,8 @@ export interface ConfigImportPlan {
   /** The differing configs: new ones first, then replacements, then local-only ones. */
   readonly steps: readonly ImportStep[]
   readonly same: number
+  /** The keys of the local configs that have a gray release, which a copy leaves alone. */
+  readonly gray: ReadonlySet<string>
 }
 
 export function planConfigImport(
@@ -150,6 +154,7 @@ export function planConfigImport(
       ...localOnly.map((row) => stepOf(row, undefined, row)),
     ],
     same: steps.length - different.length,
+    gray: new Set(allLocalRows.filter((row) => row.newestGray !== undefined).map(configRowKey)),
   }
 }
 

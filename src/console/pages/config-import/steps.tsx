@@ -23,11 +23,12 @@ interface Props {
   readonly source: ImportSource
   /** Returns why a config was not copied, or why it cannot be. */
   readonly problemOf: (key: string) => string | undefined
+  readonly isRejected: (key: string) => boolean
   readonly choice: StepSelection
 }
 
 /** Lists the differing configs, with checkboxes to select those to copy. */
-export function ImportSteps({ plan, source, problemOf, choice }: Props) {
+export function ImportSteps({ plan, source, problemOf, isRejected, choice }: Props) {
   const { isTicked, tick } = choice
   const texts = importTexts()
   const { steps } = plan
@@ -59,7 +60,14 @@ export function ImportSteps({ plan, source, problemOf, choice }: Props) {
           step.offer?.originalKey !== undefined || attributeChangesOf(step).length > 0
         }
         row={(step) => (
-          <Row step={step} error={problemOf(step.key)} isTicked={isTicked(step)} tick={tick} />
+          <Row
+            step={step}
+            error={problemOf(step.key)}
+            isTicked={isTicked(step)}
+            isRejected={isRejected(step.key)}
+            hasGray={plan.gray.has(step.key)}
+            tick={tick}
+          />
         )}
       />
     </>
@@ -70,11 +78,15 @@ function Row({
   step,
   error,
   isTicked,
+  isRejected,
+  hasGray,
   tick,
 }: {
   step: ImportStep
   error: string | undefined
   isTicked: boolean
+  isRejected: boolean
+  hasGray: boolean
   tick: StepSelection['tick']
 }) {
   const texts = importTexts()
@@ -89,7 +101,8 @@ function Row({
           <input
             type="checkbox"
             aria-label={configsTexts().select(name)}
-            checked={isTicked}
+            checked={isTicked && !isRejected}
+            disabled={isRejected}
             onChange={({ currentTarget }) => tick([step], currentTarget.checked)}
           />
         )}
@@ -99,6 +112,7 @@ function Row({
           {name}
         </a>
         {group !== 'DEFAULT_GROUP' && <span class="tag after">{group}</span>}
+        {hasGray && <span class="tag warn after">{configsTexts().gray}</span>}
         {offer?.originalKey !== undefined && (
           <p class="config-details quiet">{texts.renamedFrom(offer.originalKey)}</p>
         )}

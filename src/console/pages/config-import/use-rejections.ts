@@ -1,46 +1,76 @@
 import { useEffect, useState } from 'preact/hooks'
 import { namespace } from '../../api/me.ts'
+import { namespaceId } from '../../foundation/router.ts'
 import { findRejection } from '../config-detail/use-syntax-check.ts'
-import type { ImportSource, ImportStep } from './plan.ts'
+import { losesEncryption, type ImportSource, type ImportStep } from './plan.ts'
 
-/**
- * Returns why the selected namespace would reject each config, by key. Only a strict namespace
- * rejects any. The configs are checked one at a time, so the result grows while the page is open.
- */
-export function useRejections(
-  source: ImportSource,
-  steps: readonly ImportStep[],
-): ReadonlyMap<string, string> {
-  const [checked] = useState(() => new WeakSet<object>())
-  const [rejections, setRejections] = useState<ReadonlyMap<string, string>>(new Map())
-  const isStrict = namespace.value?.isStrict === true
-  useEffect(() => {
-    const controller = new AbortController()
-    const checkAll = async (): Promise<void> => {
-      for (const { key, name, offer } of steps) {
-        if (offer === undefined || checked.has(offer)) continue
-        const { published } = await source.read(offer)
-        const reason = published === null ? undefined : await findRejection(name, published)
-        if (controller.signal.aborted) return
-        checked.add(offer)
-        setRejections((before) => withReason(before, key, reason))
-      }
-    }
-    // The import itself reports a rejection that a failed check has missed.
-    if (isStrict) checkAll().catch(() => undefined)
-    return () => controller.abort()
-  }, [steps, isStrict])
-  return isStrict ? rejections : new Map()
+/** Why the selected namespace would reject configs, by key. */
+export type Reasons = ReadonlyMap<string, string>
+
+export interface Rejections {
+  /** The result of the latest checks. It is empty until the first has ended. */
+  readonly known: Reasons
+  /** Checks these steps now. Rejects if the server cannot tell. */
+  readonly check: (steps: readonly ImportStep[]) => Promise<Reasons>
 }
 
-function withReason(
-  before: ReadonlyMap<string, string>,
-  key: string,
-  reason: string | undefined,
-): ReadonlyMap<string, string> {
-  if (before.get(key) === reason) return before
-  const after = new Map(before)
-  if (reason === undefined) after.delete(key)
-  else after.set(key, reason)
-  return after
+/** The verdict on each version of a source's config, by its key, MD5 and format. */
+type Verdicts = Map<string, string | undefined>
+
+/** Finds the configs that the selected namespace would reject, before any is copied. */
+export function useRejections(source: ImportSource, all: readonly ImportStep[]): Rejections {
+  const [verdicts] = useState<Verdicts>(() => new Map())
+  const [known, setKnown] = useState<Reasons>(new Map())
+  const check = async (steps: readonly ImportStep[], signal?: AbortSignal): Promise<Reasons> => {
+    const reasons = await (source.check
+      ? checkArchive(source.check, steps)
+      : checkSyntax(source, steps, verdicts, signal))
+    const checked = new Set(steps.map(({ key }) => key))
+    if (signal?.aborted !== true)
+      setKnown(
+        (before) => new Map([...[...before].filter(([key]) => !checked.has(key)), ...reasons]),
+      )
+    return reasons
+  }
+  // An archive is uploaded for each check, so a change of the target does not repeat it.
+  const subject = source.isArchive ? all.length > 0 : all
+  useEffect(() => {
+    const controller = new AbortController()
+    // The check is repeated before the copy, which then reports its failure.
+    if (all.length > 0) check(all, controller.signal).catch(() => undefined)
+    return () => controller.abort()
+  }, [subject, namespace.value?.isStrict])
+  return { known, check }
+}
+
+async function checkArchive(
+  check: NonNullable<ImportSource['check']>,
+  steps: readonly ImportStep[],
+): Promise<Reasons> {
+  const reasons = await check(namespaceId.value)
+  // The server refuses plain text for an encrypted config, but the page asks the user about that.
+  const keys = new Set(steps.filter((step) => !losesEncryption(step)).map(({ key }) => key))
+  return new Map([...reasons].filter(([key]) => keys.has(key)))
+}
+
+/** Another namespace has accepted these configs, so only a strict one can reject their content. */
+async function checkSyntax(
+  source: ImportSource,
+  steps: readonly ImportStep[],
+  verdicts: Verdicts,
+  signal: AbortSignal | undefined,
+): Promise<Reasons> {
+  const reasons = new Map<string, string>()
+  if (namespace.value?.isStrict !== true) return reasons
+  for (const { key, name, offer } of steps) {
+    if (offer === undefined || signal?.aborted === true) continue
+    const version = `${key} ${offer.md5} ${offer.type}`
+    if (!verdicts.has(version)) {
+      const { published } = await source.read(offer)
+      verdicts.set(version, published === null ? undefined : await findRejection(name, published))
+    }
+    const reason = verdicts.get(version)
+    if (reason !== undefined) reasons.set(key, reason)
+  }
+  return reasons
 }

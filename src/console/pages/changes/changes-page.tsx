@@ -1,4 +1,4 @@
-import { useMemo } from 'preact/hooks'
+import { useEffect, useMemo } from 'preact/hooks'
 import type { ChangeJson, ChangesResponse } from '../../../api/history.ts'
 import { me, namespaceName } from '../../api/me.ts'
 import { toastOnError } from '../../components/error-toast.ts'
@@ -22,6 +22,9 @@ import { useChanges } from './use-changes.ts'
 
 const SUBJECTS = ['', 'instance', 'service', 'config', 'member', 'record'] as const
 
+/** The parameters of the URL that select changes. */
+const FILTERS = ['what', 'who', 'search', 'only'] as const
+
 /** Lists the changes in a namespace and who made them. */
 export function ChangesPage() {
   const texts = changesTexts()
@@ -37,6 +40,18 @@ export function ChangesPage() {
       />
       <section class="panel">
         <Filters />
+        {currentRoute.value.query.get('only') === 'deleted' && (
+          <p class="note within">
+            {texts.onlyDeletions}
+            <span class="end">
+              <Button
+                variant="small"
+                text={texts.title}
+                onClick={() => updateRouteQuery({ only: '' })}
+              />
+            </span>
+          </p>
+        )}
         {what === '' && me.value?.mayReadRecords === true && <RecordChanges at={at} isBrief />}
         {isRecords ? <RecordChanges at={at} /> : <LoadedChanges key={at} at={at} />}
       </section>
@@ -46,12 +61,18 @@ export function ChangesPage() {
 
 function LoadedChanges({ at }: { at: string }) {
   const texts = changesTexts()
-  const { query, changes, isStored, loadOlder } = useChanges(at)
+  const { query, changes, isStored, isExtended, loadOlder } = useChanges(at)
+  const isFiltered = FILTERS.some((name) => currentRoute.value.query.get(name))
+  const needsOlder = isFiltered && loadOlder !== undefined
+  // The filters work in the browser, so a search begins with more than the latest changes.
+  useEffect(() => {
+    if (needsOlder && !isExtended) void toastOnError(loadOlder())
+  }, [needsOlder])
   return (
     <QueryResult query={query}>
       {() => (
         <>
-          <ChangeList changes={changes} />
+          <ChangeList changes={changes} isPart={loadOlder !== undefined} />
           {!isStored && <p class="foot">{texts.sinceStart}</p>}
           {loadOlder !== undefined && (
             <p class="foot">
@@ -80,7 +101,7 @@ function Filters() {
         label={texts.change}
         all={SUBJECTS.filter((it) => it !== 'record' || me.value?.mayReadRecords === true)}
         value={what}
-        onSelect={(subject) => updateRouteQuery({ what: subject })}
+        onSelect={(subject) => updateRouteQuery({ what: subject, only: '' })}
         textOf={(subject) => texts.subjects[subject]}
       />
       <TimePicker label={texts.upTo} />
@@ -88,24 +109,27 @@ function Filters() {
   )
 }
 
-function ChangeList({ changes }: ChangesResponse) {
+function ChangeList({ changes, isPart }: ChangesResponse & { isPart: boolean }) {
   const texts = changesTexts()
   const { query } = currentRoute.value
   const what = query.get('what') ?? ''
   const author = (query.get('who') ?? '').toLowerCase()
   const search = (query.get('search') ?? '').toLowerCase()
+  const only = query.get('only') ?? ''
   const rows = useMemo(() => {
     const matching = changes.filter(
-      ({ subject, name, by }) =>
+      ({ subject, name, by, what: type }) =>
+        (only === '' || type === only) &&
         (what === '' || subject === what) &&
         name.toLowerCase().includes(search) &&
         (by ?? '').toLowerCase().includes(author),
     )
     return mergeInstanceChanges(matching)
-  }, [changes, what, author, search])
+  }, [changes, what, author, search, only])
   if (rows.length === 0) {
     const emptyText = selectedTime() === '' ? texts.empty : texts.emptyBefore
-    return <p class="empty-page">{changes.length === 0 ? emptyText : texts.noMatches}</p>
+    const noMatches = isPart ? texts.noMatchesAmong(changes.length) : texts.noMatches
+    return <p class="empty-page">{changes.length === 0 ? emptyText : noMatches}</p>
   }
   return (
     <VirtualTable

@@ -18,6 +18,8 @@ export interface ChangeList {
   readonly changes: readonly ChangeJson[]
   /** False if the history is disabled, so that only the changes since the start are known. */
   readonly isStored: boolean
+  /** True once older changes have been loaded. */
+  readonly isExtended: boolean
   /** Loads older changes. Undefined if there are none. */
   readonly loadOlder: (() => Promise<void>) | undefined
 }
@@ -47,7 +49,7 @@ export function useChanges(at: string): ChangeList {
   )
   if (isDisabled) {
     const all = recent.value?.changes ?? []
-    return { query: recent, changes: all, isStored: false, loadOlder: undefined }
+    return { query: recent, changes: all, isStored: false, isExtended: false, loadOlder: undefined }
   }
   const loadOlder = async (): Promise<void> => {
     const all = [...changes]
@@ -64,6 +66,7 @@ export function useChanges(at: string): ChangeList {
     query: stored,
     changes,
     isStored: true,
+    isExtended: extended !== undefined,
     loadOlder: next === null ? undefined : loadOlder,
   }
 }

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import type { ConfigRow } from '../../../api/configs.ts'
 import { isClustered } from '../../api/me.ts'
+import { describeFailures } from '../../components/bulk-failures.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
@@ -30,11 +31,18 @@ export function BulkDeleteDialog({
   const clients = isClustered.value ? undefined : rows.reduce((sum, row) => sum + row.clients, 0)
   const remove = async (): Promise<void> => {
     const nsId = namespaceId.value
-    const { done, error } = await runBulkJob(texts.remove, rows, (row) => deleteRow(nsId, row))
-    if (done.length === 0) throw new Error(error)
+    const failed = new Map<string, string>()
+    const { done } = await runBulkJob(texts.remove, rows, (row) =>
+      deleteRow(nsId, row).catch((error: unknown) => {
+        failed.set(configRowKey(row), userErrorMessage(error))
+        throw error
+      }),
+    )
+    const failures = describeFailures(failed)
+    if (done.length === 0) throw new Error(failures.join(' · '))
     setConfigsSelected(done.map(configRowKey), false)
-    if (error === undefined) toast(texts.removedMany(done.length))
-    else toastFailure(`${texts.removedMany(done.length)} · ${error}`)
+    if (done.length === rows.length) toast(texts.removedMany(done.length))
+    else toastFailure([texts.removedSome(done.length, rows.length), ...failures].join(' · '))
   }
   return (
     <FormDialog
@@ -65,13 +73,9 @@ export function BulkDeleteDialog({
   )
 }
 
-/** Deletes one config. The message of an error names the config. */
 async function deleteRow(nsId: string, row: ConfigRow): Promise<void> {
   const configId = { namespaceId: nsId, groupName: row.group, dataId: row.name }
-  const { stopped, failure } = await deleteConfig(configId, row).catch((error: unknown) => {
-    throw new Error(`${configRowKey(row)}: ${userErrorMessage(error)}`, { cause: error })
-  })
+  const { stopped, failure } = await deleteConfig(configId, row)
   if (failure === undefined) return
-  const reason = configsTexts().failedAfterStop(stopped.length, userErrorMessage(failure.error))
-  throw new Error(`${configRowKey(row)}: ${reason}`)
+  throw new Error(configsTexts().failedAfterStop(stopped.length, userErrorMessage(failure.error)))
 }

@@ -29,6 +29,7 @@ export const configsTexts = defineTexts(
     tag: 'Tag',
     all: { group: 'All groups', app: 'All applications', tag: 'All tags' },
     line: (line: number) => `Line ${line}`,
+    deleted: 'Deleted configs',
     byAddress: 'Listeners by IP',
     caption: 'Configs in this namespace',
     config: 'Data ID',
@@ -42,6 +43,8 @@ export const configsTexts = defineTexts(
     by: (name: string) => `by ${name}`,
     gray: 'gray release',
     grayOnly: 'only a gray release',
+    exportOmits: (names: string) =>
+      `The export omits the configs that have only a gray release: ${names}`,
     omitsGrayOnly: 'Clones and exports omit configs that have only a gray release.',
     shown: (shown: number, all: number) => `${number(shown)} of ${number(all)}`,
     more: (max: number) =>
@@ -81,7 +84,7 @@ export const configsTexts = defineTexts(
     remove: 'Delete',
     removeTitle: (name: string) => `Delete ${name}?`,
     removeText: (clients: number | undefined) =>
-      `${describeImpact(clients, 'this config')} You can restore it from its history.`,
+      `${describeImpact(clients, 'this config')} You can restore it under “Deleted configs”.`,
     stopsGray: 'Gray releases are stopped as well.',
     failedAfterStop: (count: number, reason: string) =>
       `Deletion failed after stopping ${count} gray release${count === 1 ? '' : 's'}. ${reason}`,
@@ -90,8 +93,10 @@ export const configsTexts = defineTexts(
     undone: 'Undo deletion',
     removeAll: 'Delete…',
     removeMany: (clients: number | undefined) =>
-      `${describeImpact(clients, 'these configs')} You can restore each config from its history.`,
+      `${describeImpact(clients, 'these configs')} You can restore them under “Deleted configs”.`,
     typeCount: (count: number) => `Type ${count} to confirm`,
+    removedSome: (count: number, all: number) =>
+      `Deleted ${number(count)} of ${plural(all, 'config', 'configs')}`,
     removedMany: (count: number) => `Deleted ${plural(count, 'config', 'configs')}`,
   },
   {
@@ -106,6 +111,7 @@ export const configsTexts = defineTexts(
     tag: '标签',
     all: { group: '全部 Group', app: '全部应用', tag: '全部标签' },
     line: (line) => `第 ${line} 行`,
+    deleted: '已删除的配置',
     byAddress: '按 IP 查询监听',
     caption: '此命名空间的配置',
     config: 'Data ID',
@@ -118,6 +124,7 @@ export const configsTexts = defineTexts(
     by: (name) => `由 ${name} 发布`,
     gray: '灰度中',
     grayOnly: '仅有灰度版本',
+    exportOmits: (names) => `导出不包含仅有灰度版本的配置：${names}`,
     omitsGrayOnly: '克隆和导出不包含仅有灰度版本的配置。',
     shown: (shown, all) => `${number(shown)} / ${number(all)}`,
     more: (max) => `仅显示前 ${number(max)} 个，请使用筛选缩小范围。`,
@@ -153,7 +160,7 @@ export const configsTexts = defineTexts(
     remove: '删除',
     removeTitle: (name) => `删除 ${name}？`,
     removeText: (clients) =>
-      `${describeImpactInChinese(clients, '此配置')}历史版本会保留，可用于恢复。`,
+      `${describeImpactInChinese(clients, '此配置')}可在“已删除的配置”中恢复。`,
     stopsGray: '灰度发布也会一并停止。',
     failedAfterStop: (count, reason) => `删除失败，但已停止 ${count} 个灰度发布。${reason}`,
     removed: (name) => `已删除 ${name}`,
@@ -161,8 +168,9 @@ export const configsTexts = defineTexts(
     undone: '撤销删除',
     removeAll: '删除…',
     removeMany: (clients) =>
-      `${describeImpactInChinese(clients, '这些配置')}历史版本会保留，可以逐个恢复。`,
+      `${describeImpactInChinese(clients, '这些配置')}可在“已删除的配置”中逐个恢复。`,
     typeCount: (count) => `请输入 ${count} 以确认删除`,
+    removedSome: (count, all) => `已删除 ${number(count)} / ${number(all)} 个配置`,
     removedMany: (count) => `已删除 ${number(count)} 个配置`,
   },
 )

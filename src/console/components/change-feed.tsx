@@ -112,7 +112,7 @@ function Release(change: ChangeJson) {
         </a>
       )}{' '}
       {note !== undefined && <q>{note}</q>}
-      {others.length > 0 && ` (${describeEdits(others)})`}
+      {others.length > 0 && ` (${describeEdits(others, true)})`}
     </>
   )
 }

@@ -11,6 +11,8 @@ interface EditTexts {
   readonly statuses: ReadonlyMap<string, string>
   /** Words the start, the replacement or the end of a gray release. Absent versions are ''. */
   readonly gray: (clients: string, before: string, after: string) => string
+  /** Words the end of a gray release whose content has become the formal release. */
+  readonly promoted: (clients: string, version: string) => string
   readonly grayTag: (tag: string) => string
   readonly none: string
   readonly changed: (field: string) => string
@@ -41,6 +43,7 @@ const editTexts = defineTexts<EditTexts>(
       const started = `gray release of version ${after} started for ${clients}`
       return before === '' ? started : `${started} in place of version ${before}`
     },
+    promoted: (clients, version) => `ends the gray release of version ${version} for ${clients}`,
     grayTag: (tag) => `the label ${tag}`,
     none: 'none',
     changed: (field) => `${field} changed`,
@@ -90,6 +93,7 @@ const editTexts = defineTexts<EditTexts>(
       const started = `已开始对 ${clients} 灰度版本 ${after}`
       return before === '' ? started : `${started}（替换版本 ${before}）`
     },
+    promoted: (clients, version) => `结束对 ${clients} 灰度版本 ${version}`,
     grayTag: (tag) => `标签 ${tag}`,
     none: '无',
     changed: (field) => `${field}有变化`,
@@ -98,14 +102,21 @@ const editTexts = defineTexts<EditTexts>(
   },
 )
 
-/** Describes the changed fields of an update, such as `weight 2 → 5`. */
-export function describeEdits(edits: readonly FieldEdit[]): string {
+/**
+ * Describes the changed fields of an update, such as `weight 2 → 5`. `isPublication` is set if they
+ * belong to a config's new formal release.
+ */
+export function describeEdits(edits: readonly FieldEdit[], isPublication: boolean = false): string {
   const texts = editTexts()
+  const gray: EditTexts['gray'] = (clients, before, after) =>
+    isPublication && after === ''
+      ? texts.promoted(clients, before)
+      : texts.gray(clients, before, after)
   const describe = ({ field, from, to }: FieldEdit): string => {
     if (field === 'more') return texts.more(to)
     const [, kind, clients = ''] = /^gray\.(ip|tag)\.(.*)$/s.exec(field) ?? []
-    if (kind === 'tag') return texts.gray(texts.grayTag(clients), from, to)
-    if (kind === 'ip') return texts.gray(clients.replaceAll(',', ', '), from, to)
+    if (kind === 'tag') return gray(texts.grayTag(clients), from, to)
+    if (kind === 'ip') return gray(clients.replaceAll(',', ', '), from, to)
     if (from === '' && to === '') return texts.changed(labelOf(field))
     if (/^(?:status|drain)\b/.test(field))
       return `${labelOf(field)} ${statusOf(from)} → ${statusOf(to)}`

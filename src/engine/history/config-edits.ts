@@ -2,7 +2,8 @@
  * Describes a change of a config for the list of changes. The cases are tested in this order:
  *
  * 1. The formal release is gone: the config was `deleted`, even if gray releases remain.
- * 2. There is a new formal release: it was `published`. The edits begin with its `version`.
+ * 2. There is a new formal release: it was `published`. The edits begin with its `version`,
+ *    and end with the gray release that a promotion has ended.
  * 3. A gray release has started, been replaced or stopped. That counts as `published`, or as
  *    `deleted` if it was the config's last release.
  * 4. Only the details differ: the config was `changed`.
@@ -43,6 +44,7 @@ function describePublication(
     ...(message === '' ? [] : [{ field: 'note', from: '', to: message }]),
     ...(typeBefore === type ? [] : [{ field: 'format', from: typeBefore, to: type }]),
     ...detailEdits(before, after),
+    ...(describeGrayChange(before, after)?.edits ?? []),
   ]
   return { what: 'published', edits: limitEdits(edits), by: by || undefined }
 }

@@ -1,4 +1,6 @@
 import { ApiRequestError } from '../api/client.ts'
+import { me, namespace } from '../api/me.ts'
+import { namespaceId } from '../foundation/router.ts'
 import { describeServerError } from '../foundation/server-errors.ts'
 import { shellTexts } from '../foundation/texts.ts'
 import { toastFailure } from '../foundation/toast.tsx'
@@ -33,5 +35,8 @@ export function userErrorMessage(error: unknown): string {
  * allowed.
  */
 export function readOnlyReason(mayWrite: boolean): string | undefined {
-  return mayWrite ? undefined : shellTexts().readOnly
+  if (mayWrite) return undefined
+  // An administrator may write to every namespace that exists.
+  const isMissing = me.value?.isAdmin === true && namespace.value === undefined
+  return isMissing ? shellTexts().noNamespace(namespaceId.value) : shellTexts().readOnly
 }

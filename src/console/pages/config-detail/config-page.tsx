@@ -2,9 +2,8 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks'
 import { mayWriteConfigs, viewer } from '../../api/me.ts'
 import { deferredGoTo, goTo, linkTo, namespaceId } from '../../foundation/router.ts'
 import { shieldLastClick } from '../../components/click-shield.tsx'
-import { toastOnError } from '../../components/error-toast.ts'
+import { readOnlyReason, toastOnError } from '../../components/error-toast.ts'
 import { isTyping } from '../../foundation/is-typing.ts'
-import { shellTexts } from '../../foundation/texts.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { PageHeader, Breadcrumbs } from '../../components/page-header.tsx'
@@ -72,7 +71,7 @@ function ConfigView({ configId, tab }: { configId: ConfigIdParams; tab: Tab }) {
         {() =>
           editor !== undefined && (
             <>
-              {!mayWriteConfigs.value && <p class="note above">{shellTexts().readOnly}</p>}
+              {!mayWriteConfigs.value && <p class="note above">{readOnlyReason(false)}</p>}
               <GrayBanners editor={editor} />
               <RemoteChangeBanner editor={editor} />
               {isEditing && editor.conflict !== undefined ? (
@@ -251,7 +250,7 @@ function usePublishing(editor: ConfigEditor): Publishing {
 
 function disabledReason(mayWrite: boolean, changes: number, isEmpty: boolean): string | undefined {
   const texts = configTexts()
-  if (!mayWrite) return shellTexts().readOnly
+  if (!mayWrite) return readOnlyReason(mayWrite)
   if (changes === 0) return texts.nothingToReview
   return isEmpty ? texts.isEmpty : undefined
 }

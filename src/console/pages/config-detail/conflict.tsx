@@ -16,9 +16,10 @@ export function ConflictResolver({
   parts: readonly MergeSection[]
 }) {
   const texts = configTexts()
-  const { config, draft, now, setDraft } = editor
+  const { draft, now, setDraft } = editor
   const [choiceMap, setChoiceMap] = useState<ReadonlyMap<number, Choice>>(new Map())
-  const author = config.published?.by ?? texts.anotherUser
+  const authors = listPublishers(editor)
+  const author = authors.join(', ')
   const version = texts.version(now.number).toLowerCase()
   const names = { mine: texts.yours, theirs: texts.theirs(author), both: texts.both }
   const isSameKey = draft === undefined || hasSameKey(draft, now)
@@ -36,7 +37,11 @@ export function ConflictResolver({
     <section class="panel conflict" aria-labelledby="conflict">
       <header>
         <div>
-          <h2 id="conflict">{texts.conflict(author, version)}</h2>
+          <h2 id="conflict">
+            {authors.length > 1
+              ? texts.conflictOfSeveral(authors)
+              : texts.conflict(author, version)}
+          </h2>
           <p>{texts.resolveConflicts}</p>
         </div>
       </header>
@@ -53,6 +58,17 @@ export function ConflictResolver({
       </div>
     </section>
   )
+}
+
+/** Returns everybody who has published since the draft's base. Any of them may own a line. */
+function listPublishers({ config, draft, versions }: ConfigEditor): readonly string[] {
+  const since = versions.filter(
+    ({ of, what, number }) =>
+      of === 'all' && what === 'published' && number > (draft?.base.number ?? Infinity),
+  )
+  // The history may lag behind the config.
+  const publishers = [...since.toReversed(), config.published].map((version) => version?.by)
+  return [...new Set(publishers.map((by) => by ?? configTexts().anotherUser))]
 }
 
 interface ChoicesProps {

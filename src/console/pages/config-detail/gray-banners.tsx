@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { mayWriteConfigs } from '../../api/me.ts'
 import { toastOnError } from '../../components/error-toast.ts'
 import { linkTo } from '../../foundation/router.ts'
-import { toast } from '../../foundation/toast.tsx'
+import { toast, toastFailure } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { Icon } from '../../components/icon.tsx'
 import { grayReleasesOf, stopGrayReleases, type GrayRelease } from '../config-list/gray-releases.ts'
@@ -98,6 +98,7 @@ async function stop(
     toast(texts.restarted)
     setConfig(await fetchConfig(configId))
   }
-  toast(texts.stopped, stopped.length === 0 ? undefined : () => void toastOnError(restart()))
+  if (stopped.length === 0) toastFailure(texts.endedBefore)
+  else toast(texts.stopped, () => void toastOnError(restart()))
   setConfig(await fetchConfig(configId))
 }

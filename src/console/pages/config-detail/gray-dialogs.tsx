@@ -9,6 +9,7 @@ import { grayReleasesOf, type GrayRelease } from '../config-list/gray-releases.t
 import { isIpAddress } from '../config-list/is-ip-address.ts'
 import { NAME_PATTERN } from '../config-list/new-config.tsx'
 import { fetchConfig, postConfig, type GrayTarget } from '../config-list/publish.ts'
+import { configsTexts } from '../config-list/texts.ts'
 import { grayTexts } from './gray-texts.ts'
 import { configTexts } from './texts.ts'
 import type { ConfigEditor } from './use-config-editor.ts'
@@ -209,24 +210,37 @@ export function PublishDuringGrayDialog({
   onClose,
 }: Props & { publish: (stop: readonly GrayRelease[]) => Promise<void> }) {
   const texts = grayTexts()
-  const releases = grayReleasesOf(editor.config)
+  // The page is live, but the user may stop only the releases that the dialog has shown.
+  const [releases, setReleases] = useState(() => grayReleasesOf(editor.config))
   // A tagged release may be a permanent variant, so only the beta is stopped by default.
   const [stopping, setStopping] = useState<readonly string[]>(['trial'])
   const toggle = (channel: string, isOn: boolean): void => {
     setStopping(isOn ? [...stopping, channel] : stopping.filter((other) => other !== channel))
   }
   const stop = releases.filter(({ channel }) => stopping.includes(channel))
+  const save = async (): Promise<void> => {
+    const fresh = await fetchConfig(editor.configId)
+    const current = grayReleasesOf(fresh)
+    const unseen = current.filter(({ channel, number }) =>
+      releases.every((seen) => seen.channel !== channel || seen.number !== number),
+    )
+    if (unseen.length === 0) return publish(stop)
+    editor.setConfig(fresh)
+    setReleases(current)
+    setStopping(stopping.filter((ticked) => unseen.every(({ channel }) => channel !== ticked)))
+    throw new Error(texts.grayChanged)
+  }
   return (
     <FormDialog
       name="publish-during-gray"
       title={texts.publishTitle}
       confirmText={publishLabel(editor, stop)}
-      save={() => publish(stop)}
+      save={save}
       onClose={onClose}
     >
       <p>{texts.publishText}</p>
       <ul class="offered">
-        {releases.map(({ channel, target: { addresses, tag } }) => (
+        {releases.map(({ channel, number, by, target: { addresses, tag } }) => (
           <li key={channel}>
             <label>
               <input
@@ -235,7 +249,10 @@ export function PublishDuringGrayDialog({
                 onChange={({ currentTarget }) => toggle(channel, currentTarget.checked)}
               />
               {tag === undefined ? texts.stopBeta(addresses.join(', ')) : texts.stopTagged(tag)}
-            </label>
+            </label>{' '}
+            <span class="quiet">
+              {configTexts().version(number)} {by !== null && configsTexts().by(by)}
+            </span>
           </li>
         ))}
       </ul>

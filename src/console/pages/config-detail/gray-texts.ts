@@ -26,6 +26,10 @@ export const grayTexts = defineTexts(
     compare: 'Compare',
     stop: 'Stop',
     stopVersion: (version: string) => `Stop the gray release of ${version.toLowerCase()}`,
+    endedBefore:
+      'Nothing was stopped, because this gray release had already ended. ' +
+      'If somebody has published it to all, every client now has its content.',
+    grayChanged: 'Not published: the gray releases have just changed. Review the list above.',
     stopped: 'Gray release stopped',
     restarted: 'Gray release restarted',
     promote: 'Publish to all',
@@ -83,6 +87,8 @@ export const grayTexts = defineTexts(
     compare: '对比',
     stop: '停止灰度',
     stopVersion: (version) => `停止灰度：${version}`,
+    endedBefore: '未停止任何内容：该灰度此前已结束。如果它已被全量发布，所有客户端都已使用其内容。',
+    grayChanged: '未发布：灰度刚刚发生了变化，请重新查看上方列表。',
     stopped: '灰度已停止',
     restarted: '灰度已恢复',
     promote: '全量发布',

@@ -176,7 +176,7 @@ async function promote(
   const type = promotedTypeOf(promotion)
   if (
     merged !== undefined &&
-    !(await confirmContent(configId.dataId, { ...gray, content, type }))
+    !(await confirmContent(configId.dataId, { ...gray, content, type }, published?.content))
   ) {
     throw new Error(grayTexts().invalidMerge)
   }

@@ -49,6 +49,9 @@ export const configTexts = defineTexts(
     valid: (type: string) => `Valid ${type}`,
     syntaxErrors: (count: number) => plural(count, 'syntax error', 'syntax errors'),
     line: (line: number, message: string) => `Line ${line}: ${message}`,
+    confirmDuplicates: 'Publish with a repeated key?',
+    duplicates: (keys: string) =>
+      `Clients use only the last line of a key. Set more than once: ${keys}`,
     confirmErrors: (count: number) =>
       `Publish with ${plural(count, 'syntax error', 'syntax errors')}?`,
     tooLarge: 'Not validated: too large',
@@ -99,6 +102,8 @@ export const configTexts = defineTexts(
       'Publishing will recreate it with its details.',
     conflict: (author: string, version: string) =>
       `${author} published ${version} while you were editing and changed the same lines.`,
+    conflictOfSeveral: (authors: readonly string[]) =>
+      `${authors.join(', ')} published versions while you were editing. Some changed the same lines.`,
     resolveConflicts: 'Resolve each conflict. All other changes were merged automatically.',
     yours: 'Yours',
     theirs: (author: string) => `Theirs (${author})`,
@@ -199,6 +204,8 @@ export const configTexts = defineTexts(
     valid: (type) => `${type} 格式正确`,
     syntaxErrors: (count) => `${count} 处语法错误`,
     line: (line, message) => `第 ${line} 行：${message}`,
+    confirmDuplicates: '配置有重复的键，仍要发布吗？',
+    duplicates: (keys) => `同一个键只有最后一行生效。重复的键：${keys}`,
     confirmErrors: (count) => `配置有 ${count} 处语法错误，仍要发布吗？`,
     tooLarge: '未校验：内容过大',
     tooLargeReason: '内容过大或过于复杂，无法校验语法（config.checked_max）。',
@@ -238,6 +245,8 @@ export const configTexts = defineTexts(
     anotherUser: '其他用户',
     wasDeleted: '此配置在你编辑时被删除。发布会重新创建它，并保留其详情。',
     conflict: (author, version) => `${author} 在你编辑期间发布了${version}，并修改了相同的行。`,
+    conflictOfSeveral: (authors) =>
+      `${authors.join('、')} 在你编辑期间发布了多个版本，其中有的修改了相同的行。`,
     resolveConflicts: '请逐个解决冲突，其余修改已自动合并。',
     yours: '你的修改',
     theirs: (author) => `${author} 的修改`,

@@ -2,9 +2,11 @@ import { useEffect, useState } from 'preact/hooks'
 import type { SyntaxCheckResponse } from '../../../api/configs.ts'
 import { callRoute } from '../../api/client.ts'
 import { namespace } from '../../api/me.ts'
+import { listSome } from '../../components/bulk-failures.ts'
 import { confirmDialog } from '../../components/confirm-dialog.tsx'
 import { language } from '../../i18n.ts'
 import { dataKeyOf, type ConfigDraft, type DraftBase } from './draft.ts'
+import { findNewDuplicateKeys } from './duplicate-keys.ts'
 import { localizeSyntaxErrors } from './syntax-error-texts.ts'
 import { typeFromFileName } from './syntax-highlight.ts'
 import { configTexts } from './texts.ts'
@@ -46,17 +48,25 @@ export function useSyntaxCheck(
 }
 
 /**
- * Requests confirmation if the content has syntax errors, cannot be checked or should be encrypted.
- * Returns false if the user cancels. Rejects if the namespace would not accept the content, or if
- * the request fails.
+ * Requests confirmation if the content has syntax errors, cannot be checked, should be encrypted,
+ * or repeats a key that the `published` text does not. Returns false if the user cancels. Rejects if
+ * the namespace would not accept the content, or if the request fails.
  */
 export async function confirmContent(
   dataId: string,
   draft: ConfigDraft | DraftBase,
+  published: string = 'base' in draft ? draft.base.content : draft.content,
 ): Promise<boolean> {
   const texts = configTexts()
   if ('base' in draft && lacksEncryption(dataId, draft)) {
     const { confirmPlainText: title, plainTextReason: text, publishAnyway: confirmText } = texts
+    if (!(await confirmDialog({ title, text, confirmText }))) return false
+  }
+  const isProperties = checkedTypeOf(dataId, draft.type) === 'properties'
+  const keys = isProperties ? findNewDuplicateKeys(published, draft.content) : []
+  if (keys.length > 0) {
+    const { confirmDuplicates: title, publishAnyway: confirmText } = texts
+    const text = texts.duplicates(listSome(keys))
     if (!(await confirmDialog({ title, text, confirmText }))) return false
   }
   const { mistakes, isTooLarge, isRejected } = await check(dataId, draft)
@@ -86,13 +96,17 @@ export async function findRejection(
   return first === undefined ? texts.tooLargeReason : texts.line(first.line, first.message)
 }
 
+function checkedTypeOf(dataId: string, type: string): string {
+  return CHECKED_TYPES.has(type) ? type : typeFromFileName(dataId)
+}
+
 /** Checks content by the rules that the server applies on publish. */
 async function check(
   dataId: string,
   text: ConfigDraft | Pick<DraftBase, 'content' | 'type' | 'encryptedDataKey'>,
 ): Promise<SyntaxResult> {
   const isStrict = namespace.value?.isStrict === true
-  const type = CHECKED_TYPES.has(text.type) ? text.type : typeFromFileName(dataId)
+  const type = checkedTypeOf(dataId, text.type)
   const dataKey = 'base' in text ? dataKeyOf(text) : text.encryptedDataKey
   if (!CHECKED_TYPES.has(type) || dataKey)
     return { isChecked: false, mistakes: [], isTooLarge: false, isRejected: false }

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
-import { me } from '../../api/me.ts'
+import { loadMe, me } from '../../api/me.ts'
+import { usePolling } from '../../api/use-polling.ts'
 import { FormField, FormDialog } from '../../components/form-dialog.tsx'
 import {
   fetchAlias,
@@ -12,6 +13,9 @@ import {
 import type { NamespaceListItem } from './namespace-rows.ts'
 import { namespacesTexts } from './texts.ts'
 import { useEdit } from '../../components/use-edit.ts'
+
+/** No event announces the changes of another namespace than the selected one. */
+const POLL_MS = 2_000
 
 /** The dialog that is open on the namespaces page, and the namespace it applies to. */
 export type NamespaceDialogState =
@@ -146,7 +150,19 @@ function NameFields({ name, description }: Pick<NamespaceListItem, 'name' | 'des
 function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: NamespaceListItem }) {
   const texts = namespacesTexts()
   const [typed, setTyped] = useState('')
-  const { id, name, services, configs, dnsAlias } = space
+  const { id, name, dnsAlias } = space
+  const countContents = (): Pick<NamespaceListItem, 'services' | 'configs'> =>
+    me.value?.namespaces.find((entry) => entry.id === id) ?? space
+  const { services, configs } = countContents()
+  usePolling(() => void loadMe(), POLL_MS)
+  const remove = async (): Promise<void> => {
+    await loadMe()
+    const now = countContents()
+    if (services + configs === 0 && now.services + now.configs > 0)
+      throw new Error(texts.noLongerEmpty)
+    await submitNamespaceDelete(space)
+    refetch()
+  }
   // The server refuses this case, so the user need not type the name to find that out.
   const blockingAlias = services > 0 ? dnsAlias : undefined
   return (
@@ -156,7 +172,7 @@ function DeleteDialog({ space, onClose, refetch }: CommonProps & { space: Namesp
       title={texts.removeTitle(name)}
       confirmText={texts.remove}
       isReady={!blockingAlias && typed.trim() === name.trim()}
-      save={() => submitNamespaceDelete(space).then(refetch)}
+      save={remove}
       onClose={onClose}
     >
       <p class="quiet mono">{id}</p>

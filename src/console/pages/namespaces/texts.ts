@@ -40,6 +40,7 @@ export const namespacesTexts = defineTexts(
     saved: (name: string) => `Namespace ${name} saved`,
     remove: 'Delete',
     removeTitle: (name: string) => `Delete ${name}?`,
+    noLongerEmpty: 'Not deleted: the namespace is no longer empty. Review the note above.',
     removeEmpty: 'This namespace has no services or configs.',
     removeText: (services: number, configs: number) =>
       `This namespace has ${plural(services, 'service', 'services')} and ` +
@@ -91,6 +92,7 @@ export const namespacesTexts = defineTexts(
     saved: (name) => `已保存命名空间 ${name}`,
     remove: '删除',
     removeTitle: (name) => `删除 ${name}？`,
+    noLongerEmpty: '未删除：此命名空间已不再为空，请查看上方提示。',
     removeEmpty: '此命名空间没有服务和配置。',
     removeText: (services, configs) =>
       `其中有 ${number(services)} 个服务和 ${number(configs)} 个配置。它们会保留，客户端仍可访问；` +

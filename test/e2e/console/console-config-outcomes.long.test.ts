@@ -1,0 +1,252 @@
+import type { Locator, Page } from 'playwright-core'
+import { afterEach, describe, expect, test } from 'vitest'
+import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { sharedServer } from '../../support/shared-server.ts'
+import { publishFromReview, write } from './config-page.ts'
+import { button, ConfigSite, uploadArchive } from './config-site.ts'
+import { PASSWORD } from './dialog-cases.ts'
+import { auditLanguages } from './page-audit.ts'
+
+const browser = new TestBrowser()
+const NAMESPACE = '/nacos/v3/admin/core/namespace'
+const BLUE = { tag: 'blue' }
+
+const toastOf = (page: Page): Locator => page.locator('.toast > span')
+const confirm = (page: Page, name: string | RegExp): Promise<void> =>
+  button(page.getByRole('dialog').last(), name).press('Enter')
+
+describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromium)', () => {
+  const site = sharedServer(() => ConfigSite.start(browser))
+  afterEach(async () => {
+    await site().pages.ann.unrouteAll({ behavior: 'ignoreErrors' })
+    expect(browser.takeErrors()).toEqual([])
+  })
+  const createNamespace = async (namespaceId: string): Promise<{ namespaceId: string }> => {
+    await site().call(`POST ${NAMESPACE}`, { namespaceId, namespaceName: namespaceId })
+    return { namespaceId }
+  }
+  const contentOf = async (name: string, scope = {}): Promise<string | undefined> =>
+    (await site().read(name, scope)).published?.content
+
+  test('the undo of an import goes on after a conflict and a failure, and names both', async () => {
+    const scope = await createNamespace('undone')
+    const names = Array.from({ length: 12 }, (_, i) => `c${i + 10}`)
+    const page = await site().load('ann', '#/configs/import?namespace=undone')
+    await uploadArchive(page, Object.fromEntries(names.map((name) => [`G/${name}`, 'new'])))
+    await button(page, 'Import 12 configs into undone').click()
+    await page.getByText('Imported 12 configs').hover()
+    await site().publish('c10', 'hotfix', scope)
+    await page.route('**/cs/config?*dataId=c11*', (route) => route.abort(), { times: 1 })
+    await button(page, 'Undo').click()
+    await page.getByText('Reverted 10 of 12 configs').waitFor()
+    const message = await toastOf(page).innerText()
+    expect(message).toContain('G/c10: Not reverted, because somebody has changed it since.')
+    expect(message).toContain('G/c11: Cannot reach the server.')
+    await button(page, 'Undo').click()
+    await page.getByText('Changes undone').waitFor()
+    const contents = await Promise.all(names.map((name) => contentOf(name, scope)))
+    expect(contents.filter(Boolean)).toEqual(['hotfix'])
+  })
+
+  test('an import names each config that would fail, and writes only once they are skipped', async () => {
+    const scope = await createNamespace('checked')
+    await site().publish('tried', 'gray', { ...scope, ...BLUE })
+    const page = await site().load('ann', '#/configs/import?namespace=checked')
+    await uploadArchive(page, {
+      'G/huge': 'x'.repeat(1_200_000),
+      'G/blank': ' \n',
+      'G/tried': 'new',
+    })
+    await page.getByRole('row', { name: /blank.*will reject.*is blank/ }).waitFor()
+    await page.getByRole('row', { name: /huge.*will reject/ }).waitFor()
+    expect(await page.getByLabel('Select huge').isChecked()).toBe(false)
+    await page.getByRole('row', { name: /tried.*gray release/ }).waitFor()
+    await page.getByText('its clients do not get the new content').waitFor()
+    await button(page, 'Import 1 config into checked').click()
+    const question = page.getByRole('dialog', { name: 'Skip 2 configs?' })
+    await question.waitFor()
+    expect(await question.getByRole('listitem').allInnerTexts()).toEqual([
+      expect.stringMatching(/^G\/huge: /),
+      'G/blank: the content is blank',
+    ])
+    expect(await auditLanguages(page, 'skip configs')).toEqual([])
+    await confirm(page, 'Cancel')
+
+    await page.route('**/configs/check-archive?*', (route) => route.abort(), { times: 1 })
+    await button(page, 'Import 1 config into checked').click()
+    await toastOf(page).getByText('Cannot reach the server.').waitFor()
+    expect(await contentOf('tried', scope)).toBeUndefined()
+
+    await button(page, 'Import 1 config into checked').click()
+    await confirm(page, 'Skip and continue')
+    await page.getByText('Imported 1 config').waitFor()
+    expect(await contentOf('tried', scope)).toBe('new')
+  })
+
+  test('a comparison follows the changes of its source', async () => {
+    const [source, target] = [await createNamespace('source'), await createNamespace('target')]
+    for (const name of ['equal', 'moved']) {
+      await site().publish(name, 'old', source)
+      await site().publish(name, 'new', target)
+    }
+    const page = await site().load('ann', '#/configs/compare?namespace=target&from=source')
+    await page.getByText('2 different').waitFor()
+    await site().publish('moved', 'unseen', source)
+    await site().publish('equal', 'new', source)
+    await page.getByText('1 different, 1 identical').waitFor()
+    await page.getByRole('row', { name: /moved.*has changed since the comparison/ }).waitFor()
+  })
+
+  test('the export of a namespace names the configs that it omits', async () => {
+    const scope = await createNamespace('exported')
+    await site().publish('formal', 'a', scope)
+    await site().publish('trial', 'b', { ...scope, ...BLUE })
+    const page = await site().load('ann', '#/configs?namespace=exported&text=a')
+    const download = page.waitForEvent('download')
+    await button(page, 'Export').click()
+    await download
+    expect(await toastOf(page).innerText()).toMatch(/omits .* only a gray release: G\/trial$/)
+  })
+
+  test('stopping a gray release that a colleague has promoted claims no stop', async () => {
+    await site().publish('promoted', 'old')
+    await site().publish('promoted', 'gray', BLUE)
+    const page = await site().load('ann', '#/configs/G/promoted')
+    const stop = button(page, 'Stop the gray release of version 2')
+    await stop.waitFor()
+    // The page learns of the promotion only after the click.
+    const clicked = Promise.withResolvers<void>()
+    await page.route('**/v1/config?*', (route) => clicked.promise.then(() => route.continue()))
+    await site().call('POST /cairn/v1/config/promote', {
+      groupName: 'G',
+      dataId: 'promoted',
+      ...BLUE,
+    })
+    await stop.click()
+    clicked.resolve()
+    expect(await toastOf(page).innerText()).toMatch(/^Nothing was stopped/)
+
+    await site().load('ann', '#/changes?search=promoted')
+    await page.getByText('ends the gray release of version 2 for the label blue').waitFor()
+  })
+
+  test('a publication stops no gray release that its dialog has not shown', async () => {
+    await site().publish('replaced', 'old')
+    await site().publish('replaced', 'seen', BLUE)
+    const page = await site().load('ann', '#/configs/G/replaced')
+    await write(page, 'mine')
+    await button(page, 'Review 1 change').click()
+    await button(page, 'Publish').click()
+    const box = page.getByLabel('Stop the gray release for Vipserver-Tag=blue')
+    await box.check()
+    await site().publish('replaced', 'unseen', BLUE)
+    await page.getByText('Version 3 is released').waitFor()
+    await confirm(page, 'Publish')
+    await page.getByText('the gray releases have just changed').waitFor()
+    await page.getByRole('dialog').getByText('Version 3 by ops').waitFor()
+    expect(await box.isChecked()).toBe(false)
+    expect(await site().read('replaced')).toMatchObject({
+      published: { content: 'old' },
+      tagged: [{ number: 3 }],
+    })
+    await confirm(page, 'Publish')
+    await page.getByText('Version 4 published, except to the clients of a gray release').waitFor()
+  })
+
+  test('the list leads to a deleted config, also behind 500 newer changes', async () => {
+    const scope = await createNamespace('busy')
+    await site().publish('gone', 'a', scope)
+    await site().delete('gone', scope)
+    for (let round = 0; round < 10; round++) {
+      const names = Array.from({ length: 51 }, (_, i) => `n${i}`)
+      await Promise.all(names.map((name) => site().publish(name, `${round}`, scope)))
+    }
+    const page = await site().load('ann', '#/configs?namespace=busy')
+    await page.getByRole('link', { name: 'Deleted configs' }).click()
+    const link = page.getByRole('row', { name: 'deleted' }).getByRole('link', { name: 'gone' })
+    await link.waitFor()
+    expect(await page.locator('td.sentence a').count()).toBe(1)
+    await link.click()
+    await page.getByRole('link', { name: /^History/ }).waitFor()
+  })
+
+  test('a merge that repeats a key of a properties config asks before publishing', async () => {
+    const name = 'app.properties'
+    await site().publish(name, 'a=1\nb=2\nc=3')
+    const page = await site().load('ann', `#/configs/G/${name}`)
+    await write(page, 'pool=5\na=1\nb=2\nc=3')
+    await site().publish(name, 'a=1\nb=2\nc=3\npool = 9')
+    await page.getByText('Their changes were merged').waitFor()
+    await button(page, 'Review 1 change').click()
+    await button(page, 'Publish').click()
+    await page.getByRole('dialog').getByText('Set more than once: pool').waitFor()
+    await confirm(page, 'Cancel')
+    expect((await site().read(name)).published?.number).toBe(2)
+  })
+
+  test('a conflict names everybody who has published since the draft began', async () => {
+    await site().publish('shared', 'a\nb\nc')
+    const ann = await site().load('ann', '#/configs/G/shared')
+    await write(ann, 'ann\nb\nc')
+    await site().publish('shared', 'ops\nb\nc')
+    const bob = await site().load('bob', '#/configs/G/shared')
+    await write(bob, 'ops\nb\nbob')
+    await button(bob, 'Review 1 change').click()
+    await publishFromReview(bob, 3)
+    await ann.getByRole('heading', { name: 'ops, bob published versions' }).waitFor()
+    await ann.getByRole('radio', { name: 'Theirs (ops, bob)' }).waitFor()
+  })
+
+  test('the deletion of a namespace notices a config that has arrived', async () => {
+    const scope = await createNamespace('filled')
+    const page = await site().load('ann', '#/namespaces')
+    await button(page, 'More actions for filled').click()
+    await button(page, 'Delete').click()
+    await page.getByText('This namespace has no services or configs.').waitFor()
+    await page.getByLabel('Type filled to confirm').fill('filled')
+    const clicked = Promise.withResolvers<void>()
+    await page.route('**/v1/me', (route) => clicked.promise.then(() => route.continue()))
+    await site().publish('late', 'a', scope)
+    await confirm(page, 'Delete')
+    clicked.resolve()
+    await page.getByText('Not deleted: the namespace is no longer empty.').waitFor()
+    await page.getByRole('dialog').getByText('1 config').waitFor()
+    expect(await site().call(`GET ${NAMESPACE}`, scope)).toContain('filled')
+  })
+
+  test('an administrator is told that a namespace is gone, not that it is read-only', async () => {
+    const page = await site().load('ann', '#/configs/G/any?namespace=deleted')
+    await page.getByText('The namespace deleted does not exist.').waitFor()
+    expect(await page.getByText('read-only').count()).toBe(0)
+  })
+
+  test('a draft and its change message outlast a session that ends before the publication', async () => {
+    await site().publish('expiring', 'old')
+    const page = await site().load('ann', '#/configs/G/expiring')
+    await write(page, 'typed')
+    await button(page, 'Review 1 change').click()
+    await page.getByLabel('Change message').fill('my reason')
+    // The session ends while the request is on its way.
+    const endSession = `fetch('login', { method: 'DELETE', headers: { 'cairn-session':
+      JSON.parse(Object.values(localStorage).find((text) => text.includes('"secret"'))).secret } })`
+    await page.route(
+      '**/cs/config',
+      (route) => page.evaluate(endSession).then(() => route.continue()),
+      { times: 1 },
+    )
+    await button(page, 'Publish').click()
+    expect(await toastOf(page).innerText()).toMatch(/^Not saved, because your session had ended/)
+    expect(await contentOf('expiring')).toBe('old')
+    const signIn = page.getByRole('dialog', { name: 'Your session has ended' })
+    await signIn.locator('#name').fill('ann')
+    await signIn.locator('#password').fill(PASSWORD)
+    await signIn.locator('#password').press('Enter')
+    await signIn.waitFor({ state: 'detached' })
+    await publishFromReview(page, 2)
+    expect((await site().read('expiring')).published).toMatchObject({
+      content: 'typed',
+      message: 'my reason',
+      by: 'ann',
+    })
+  })
+})

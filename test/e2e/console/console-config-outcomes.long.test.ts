@@ -225,7 +225,7 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     const page = await site().load('ann', '#/configs/G/expiring')
     await write(page, 'typed')
     await button(page, 'Review 1 change').click()
-    await page.getByLabel('Change message').fill('my reason')
+    await page.getByLabel('Change note').fill('my reason')
     // The session ends while the request is on its way.
     const endSession = `fetch('login', { method: 'DELETE', headers: { 'cairn-session':
       JSON.parse(Object.values(localStorage).find((text) => text.includes('"secret"'))).secret } })`

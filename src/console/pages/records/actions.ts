@@ -91,12 +91,16 @@ export async function saveRecord(
 export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const texts = recordTexts()
   const title = texts.removeTitle(labelOf(set))
-  const text = set.values.join(', ').slice(0, 300)
+  const values = set.values.join(', ').slice(0, 300)
   const { name, type } = set
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
   const send = (options: WriteOptions): Promise<RecordEditResponse> =>
     explained(callRoute('DELETE /record', { ...params, ...options }))
-  const sent = confirmAndSend(() => send(PREVIEW), send, { title, text, confirmText: texts.remove })
+  const sent = confirmAndSend(() => send(PREVIEW), send, (preview) => ({
+    title,
+    text: [values, ...describeWarnings(preview?.warnings)].join(' · '),
+    confirmText: texts.remove,
+  }))
   await toastOnError(
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')
@@ -175,16 +179,19 @@ export async function deleteKey(name: string): Promise<void> {
 }
 
 export function report(
-  { missedMembers, warnings = [] }: Pick<RecordChangeResponse, 'missedMembers' | 'warnings'>,
+  { missedMembers, warnings }: Pick<RecordChangeResponse, 'missedMembers' | 'warnings'>,
   done: string,
 ): void {
   const texts = recordTexts()
-  const notes = warnings.map(
-    ({ code, name, others }) =>
-      texts.warnings(displayName(name), others.map(displayName).join(', '))[code],
-  )
   const outcome = missedMembers.length === 0 ? done : texts.missed(missedMembers.join(', '))
-  toast([outcome, ...notes].join(' · '))
+  toast([outcome, ...describeWarnings(warnings)].join(' · '))
+}
+
+function describeWarnings(warnings: RecordChangeResponse['warnings'] = []): readonly string[] {
+  return warnings.map(
+    ({ code, name, others }) =>
+      recordTexts().warnings(displayName(name), others.map(displayName).join(', '))[code],
+  )
 }
 
 function expectationOf({ type, values, ttl, reverse, short, note }: RecordSetJson): object {

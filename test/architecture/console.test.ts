@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { BY_REASON } from '../../src/console/foundation/server-error-texts.ts'
 import { DIALOG_CASES } from '../e2e/console/dialog-cases.ts'
+import { UNSTORED_ROUTES, WRITE_CASES } from '../e2e/console/write-cases.ts'
 
 const read = (file: string): string => readFileSync(file, 'utf8')
 const COMPONENTS = globSync('src/console/**/*.tsx').toSorted()
@@ -13,6 +14,19 @@ test('every form dialog has a case in the test with two browsers', () => {
     ),
   )
   expect(names.toSorted()).toEqual(Object.keys(DIALOG_CASES).toSorted())
+})
+
+test('every route by which the console writes has a case in the test of failing writes', () => {
+  // `api/routes.ts` only declares types. A route that is built from parts matches no case.
+  const sources = globSync('src/console/**/*.{ts,tsx}', { exclude: ['src/console/api/routes.ts'] })
+  const routes = sources.flatMap((file) =>
+    Array.from(
+      read(file).matchAll(/['`]((?:POST|PUT|PATCH|DELETE|\$\{[^}]+\}) \/[a-z$][^'`]*)['`]/g),
+      ([, route]) => route,
+    ),
+  )
+  const covered = [...Object.values(WRITE_CASES).map(({ sends }) => sends), ...UNSTORED_ROUTES]
+  expect(new Set(routes)).toEqual(new Set(covered))
 })
 
 test('only dialogs that edit nothing bypass FormDialog', () => {

@@ -1,80 +1,16 @@
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import type { HostResponse } from '../../../src/api/hosts.ts'
-import { FakeUpstream } from '../../adapters/dns/forward/fake-upstream.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
-import { HAS_REDIS, Redis } from '../../support/databases/redis.ts'
+import { HAS_REDIS } from '../../support/databases/redis.ts'
 import { EPHEMERAL } from '../../support/nacos-api.ts'
-import { sendRequest } from '../../support/send-request.ts'
 import { eventually } from '../../support/server.ts'
 import { sharedServer } from '../../support/shared-server.ts'
-import {
-  DIALOG_CASES,
-  HOST,
-  PASSWORD,
-  type Api,
-  type DialogCase,
-  type User,
-} from './dialog-cases.ts'
+import { DIALOG_CASES, type DialogCase, type User } from './dialog-cases.ts'
+import { signIn, startDialogSite } from './dialog-site.ts'
 import { auditLanguages } from './page-audit.ts'
-import { startSecured } from './secured-server.ts'
 
 const browser = new TestBrowser()
-
-interface Site extends AsyncDisposable {
-  readonly url: string
-  readonly api: Api
-  readonly pages: Readonly<Record<User, Page>>
-}
-
-/** Starts a server with a contested database, and a signed-in browser for each user. */
-async function startSite(): Promise<Site> {
-  await using stack = new AsyncDisposableStack()
-  const upstream = stack.use(await FakeUpstream.start())
-  const flags = ['--health.checks=true', `--dns.forward=${upstream.address}`]
-  const { server, password } = await startSecured(flags, undefined, false)
-  const { url } = stack.use(server)
-  const form = new URLSearchParams({ username: 'ops', password })
-  const login = await sendRequest(`${url}/nacos/v1/auth/login`, { method: 'POST', body: form })
-  const { accessToken } = (await login.json()) as { accessToken: string }
-  const api: Api = async (request, params) => {
-    const [method = '', path = ''] = request.split(' ')
-    const headers = { authorization: `Bearer ${accessToken}` }
-    const body = params === undefined ? null : new URLSearchParams(params)
-    const response = await sendRequest(url + path, { method, headers, body })
-    const text = await response.text()
-    expect(response.status, text).toBe(200)
-    return text
-  }
-  await api(`POST /nacos/v1/ns/instance?serviceName=orders&ip=${HOST}&port=80${EPHEMERAL}`)
-  const metadata = '{"dns.route":"role=primary"}'
-  await api('POST /nacos/v3/admin/ns/service', { serviceName: 'db', metadata })
-  await api('PUT /cairn/v1/service/check', {
-    serviceName: 'db',
-    check: '{"type":"redis","interval":"10s","timeout":"30s"}',
-  })
-  for (const _ of HAS_REDIS ? [1, 2] : []) {
-    const { host, port } = stack.use(await Redis.start())
-    await api('PUT /cairn/v1/instance', { serviceName: 'db', ip: host, port: `${port}` })
-  }
-  const open = async (username: User): Promise<Page> => {
-    await api('POST /cairn/v1/users', { username, password: PASSWORD, admin: 'true' })
-    const page = await browser.open(url)
-    stack.defer(() => page.context().close())
-    await signIn(page.getByRole('main'), username)
-    await page.getByRole('button', { name: `${username}: account` }).waitFor()
-    return page
-  }
-  const pages = { ann: await open('ann'), bob: await open('bob') }
-  const owned = stack.move()
-  return { url, api, pages, [Symbol.asyncDispose]: () => owned.disposeAsync() }
-}
-
-async function signIn(form: Locator, user: User): Promise<void> {
-  await form.locator('#name').fill(user)
-  await form.locator('#password').fill(PASSWORD)
-  await form.locator('#password').press('Enter')
-}
 
 /** Revokes the page's session on the server, without telling the page. */
 async function endSession(page: Page): Promise<void> {
@@ -112,7 +48,7 @@ async function saveAfterExpiry(
 }
 
 describe.skipIf(!HAS_CHROMIUM)('dialogs in two browsers (skipped without Chromium)', () => {
-  const site = sharedServer(startSite)
+  const site = sharedServer(() => startDialogSite(browser))
 
   test('returning a host to service undoes exactly its drain', async () => {
     const { url, api, pages } = site()

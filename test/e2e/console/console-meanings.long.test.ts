@@ -38,7 +38,7 @@ describe.skipIf(!HAS_CHROMIUM)(
         await dialog.locator('[type=submit]').click()
         await dialog.waitFor({ state: 'detached' })
       }
-      const { users }: { users: User[] } = JSON.parse(await site().call('GET /cairn/v1/users'))
+      const users: User[] = JSON.parse(await site().call('GET /cairn/v1/users'))
       expect(users.find(({ name }) => name === 'narrow')?.roles.toSorted()).toEqual(KINDS)
     })
 

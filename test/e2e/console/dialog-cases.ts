@@ -4,7 +4,10 @@ import type { Locator, Page } from 'playwright-core'
 
 export type User = 'ann' | 'bob'
 /** Sends a request such as `GET /cairn/v1/users` as an administrator, and returns the body. */
-export type Api = (request: string, form?: Readonly<Record<string, string>>) => Promise<string>
+export type Api = (
+  request: string,
+  body?: Readonly<Record<string, string>> | string,
+) => Promise<string>
 
 export interface DialogCase {
   readonly prepare?: readonly (readonly [request: string, form: Readonly<Record<string, string>>])[]

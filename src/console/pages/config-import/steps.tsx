@@ -122,7 +122,7 @@ function Row({
           </p>
         )}
       </td>
-      <td>
+      <td class="copy-state">
         {error === undefined ? (
           <>
             {local === undefined && <span class="tag">{texts.isMissing}</span>}

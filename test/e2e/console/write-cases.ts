@@ -60,6 +60,7 @@ const record = (name: string, values: string): Request => [
   'PUT /cairn/v1/record',
   { name, values, acceptAll: 'true' },
 ]
+const zone = (name: string): Request => ['POST /cairn/v1/zone', { name, accept: name }]
 
 export const PREPARATION: readonly Request[] = [
   service('api', ...[1, 2, 3, 4, 5, 6].map((host) => `127.0.1.${host}:80`)),
@@ -70,8 +71,6 @@ export const PREPARATION: readonly Request[] = [
   ['POST /cairn/v1/users', { username: 'job1', role: 'reader@public' }],
   ['POST /cairn/v1/users/keys', { username: 'job1', desc: 'ci' }],
   ['POST /cairn/v1/roles/rights', { role: 'crew', resource: 'record/*', action: 'r' }],
-  ['POST /cairn/v1/zone', { name: 'zone.example', accept: 'zone.example' }],
-  ['POST /cairn/v1/zone/key', { name: 'old-key', zones: 'zone.example' }],
   [
     'PUT /cairn/v1/webhooks',
     JSON.stringify({ name: 'team', url: 'http://127.0.0.1:9/', names: ['none'] }),
@@ -323,14 +322,19 @@ const DNS: Readonly<Record<string, WriteCase>> = {
     isOfferedOnce: true,
   },
   'import records': form('import-records', 'POST /records/import'),
+  'add a key': form('add-zone-key', 'POST /zone/key'),
   'delete a zone': {
     sends: 'DELETE /zone',
+    prepare: [zone('gone.example')],
     route: '#/records',
-    start: press('Delete the zone zone.example'),
+    start: press('Delete the zone gone.example'),
   },
-  'add a key': form('add-zone-key', 'POST /zone/key'),
   'delete a key': {
     sends: 'DELETE /zone/key',
+    prepare: [
+      zone('keyed.example'),
+      ['POST /cairn/v1/zone/key', { name: 'old-key', zones: 'keyed.example' }],
+    ],
     route: '#/records',
     start: press('Delete the key old-key'),
   },

@@ -82,6 +82,7 @@ export const PREPARATION: readonly Request[] = [
 ]
 
 const nothing: Step = async () => {}
+const awaitUndo: Step = (page) => page.getByRole('button', { name: 'Undo' }).waitFor()
 
 /** Clicks the buttons with these names in turn. */
 function press(...names: readonly (string | RegExp)[]): Step {
@@ -121,8 +122,7 @@ function missing(name: string): never {
 
 /** The case of the Undo that is offered after `before`. */
 function undo({ before = nothing, ...rest }: Omit<WriteCase, 'start'>): WriteCase {
-  const offered: Step = (page) => page.getByRole('button', { name: 'Undo' }).waitFor()
-  return { ...rest, before: inTurn(before, offered), start: press('Undo'), isOfferedOnce: true }
+  return { ...rest, before: inTurn(before, awaitUndo), start: press('Undo'), isOfferedOnce: true }
 }
 
 const edit: Step = async (page) => {

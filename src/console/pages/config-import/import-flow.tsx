@@ -83,11 +83,10 @@ export function ImportFlow({ title, source, children }: Props) {
         </Actions>
       </ImportHeader>
       <Progress />
-      {hasCipherConfigs(source) && <p class="note warn above">{texts.cipherWarning}</p>}
-      {isTruncated && <p class="note warn above">{texts.truncated}</p>}
-      {copied.some(({ key }) => plan.gray.has(key)) && (
-        <p class="note warn above">{texts.grayContinues}</p>
-      )}
+      <Warnings
+        {...{ source, isTruncated }}
+        hasGray={copied.some(({ key }) => plan.gray.has(key))}
+      />
       {configKey === null ? (
         <section class="panel">
           <div class="filters">
@@ -113,6 +112,24 @@ export function ImportFlow({ title, source, children }: Props) {
           )}
         </QueryResult>
       )}
+    </>
+  )
+}
+
+interface WarningsProps {
+  readonly source: ImportSource
+  readonly isTruncated: boolean
+  /** True if a config that would be copied has a gray release in the target. */
+  readonly hasGray: boolean
+}
+
+function Warnings({ source, isTruncated, hasGray }: WarningsProps) {
+  const texts = importTexts()
+  return (
+    <>
+      {hasCipherConfigs(source) && <p class="note warn above">{texts.cipherWarning}</p>}
+      {isTruncated && <p class="note warn above">{texts.truncated}</p>}
+      {hasGray && <p class="note warn above">{texts.grayContinues}</p>}
     </>
   )
 }
@@ -160,7 +177,9 @@ function useCopying(
     if (valid.length === 0 || !(await confirmSkipping(rejected))) return
     if (!(await confirmPlainText(valid.filter(losesEncryption)))) return
     const reason = message || labels.from(source.name)
-    const copies = valid.map((step) => ({ ...step, compared: comparison.revisionsOf(step.key) }))
+    const copies = valid.map(({ key, group, name, offer }) => {
+      return { key, group, name, offer, compared: comparison.revisionsOf(key) }
+    })
     finish(await copyConfigs(namespaceId.value, source, copies, reason, labels.done))
   }
   const to = namespaceName.value

@@ -167,17 +167,7 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
       {type === 'ALIAS' && /^A+$/.test(initial['type'] ?? '') && (
         <p class="note warn">{texts.keepsAddresses}</p>
       )}
-      {type === 'ALIAS' ? (
-        // DNS serves the TTL of the service, so the stored one is neither shown nor changed.
-        <input type="hidden" name="ttl" value={initial['ttl']} />
-      ) : (
-        <FormField
-          label={texts.ttlField}
-          name="ttl"
-          defaultValue={initial['ttl']}
-          placeholder={isExisting && type === initial['type'] ? initial['ttl'] : DEFAULT_TTL}
-        />
-      )}
+      <TtlField type={type} initial={initial} />
       <FormField label={texts.note} name="note" defaultValue={initial['note']} maxLength={200} />
       {(['reverse', 'short'] as const).map(
         (box) =>
@@ -189,6 +179,20 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
           ),
       )}
     </>
+  )
+}
+
+function TtlField({ type, initial }: { type: string; initial: FormValues }) {
+  // DNS serves an ALIAS with the TTL of its service, so the stored one is neither shown nor changed.
+  if (type === 'ALIAS') return <input type="hidden" name="ttl" value={initial['ttl']} />
+  const keepsTtl = type !== '' && type === initial['type']
+  return (
+    <FormField
+      label={recordTexts().ttlField}
+      name="ttl"
+      defaultValue={initial['ttl']}
+      placeholder={keepsTtl ? initial['ttl'] : DEFAULT_TTL}
+    />
   )
 }
 

@@ -73,7 +73,7 @@ export function warnOfUncoveredAddresses(
   const hidden = new Set(addressesIn(before))
   const others = addressesIn(after).filter((address) => hidden.has(address))
   if (others.length === 0) return undefined
-  const message = `without its ALIAS, ${name} answers with its static addresses: ${listNames(others)}`
+  const message = `without its ALIAS, ${name} answers with its addresses ${listNames(others)}`
   return { code: 'addresses_uncovered', name, others, message }
 }
 

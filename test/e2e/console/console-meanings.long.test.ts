@@ -106,7 +106,7 @@ describe.skipIf(!HAS_CHROMIUM)(
       expect(await row.getByRole('cell').nth(3).innerText()).toBe('of the service')
       await button(page, 'Actions for shop.lan ALIAS').click()
       await button(page, 'Delete').click()
-      await dialog.getByText('shop.lan answers with its static addresses: 10.0.0.7').waitFor()
+      await dialog.getByText('shop.lan answers with its addresses 10.0.0.7').waitFor()
     })
 
     test('a user with a role only for records starts there, and reads a denial once', async () => {

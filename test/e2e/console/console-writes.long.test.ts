@@ -12,12 +12,13 @@ const REFUSAL = 'the disk is full'
 
 /** Collects each later message of success in `claims`, however briefly it is shown. */
 const WATCH_CLAIMS = `{
-  const read = () => document.querySelector('[role=status] > .toast:not(.failed) > span')?.textContent
+  const read = () =>
+    document.querySelector('[role=status] > .toast:not(.failed) > span')?.textContent
   const earlier = read()
   globalThis.claims = []
   new MutationObserver(() => {
     if (read() !== undefined && read() !== earlier) claims.push(read())
-  }).observe(document.body, { subtree: true, childList: true, characterData: true, attributes: true })
+  }).observe(document, { subtree: true, childList: true, characterData: true, attributes: true })
 }`
 
 /** Clicks the confirming button of the topmost dialog, if there is one. */

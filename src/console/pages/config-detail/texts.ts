@@ -103,7 +103,8 @@ export const configTexts = defineTexts(
     conflict: (author: string, version: string) =>
       `${author} published ${version} while you were editing and changed the same lines.`,
     conflictOfSeveral: (authors: readonly string[]) =>
-      `${authors.join(', ')} published versions while you were editing. Some changed the same lines.`,
+      `${authors.join(', ')} published versions while you were editing. ` +
+      'Some changed the same lines.',
     resolveConflicts: 'Resolve each conflict. All other changes were merged automatically.',
     yours: 'Yours',
     theirs: (author: string) => `Theirs (${author})`,

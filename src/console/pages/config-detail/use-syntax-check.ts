@@ -49,8 +49,8 @@ export function useSyntaxCheck(
 
 /**
  * Requests confirmation if the content has syntax errors, cannot be checked, should be encrypted,
- * or repeats a key that the `published` text does not. Returns false if the user cancels. Rejects if
- * the namespace would not accept the content, or if the request fails.
+ * or repeats a key that the `published` text does not. Returns false if the user cancels. Rejects
+ * if the namespace would not accept the content, or if the request fails.
  */
 export async function confirmContent(
   dataId: string,

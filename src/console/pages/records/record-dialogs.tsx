@@ -183,7 +183,7 @@ function SetFields({ types, initial }: { types: readonly string[]; initial: Form
 }
 
 function TtlField({ type, initial }: { type: string; initial: FormValues }) {
-  // DNS serves an ALIAS with the TTL of its service, so the stored one is neither shown nor changed.
+  // DNS serves an ALIAS with its service's TTL, so the stored one is neither shown nor changed.
   if (type === 'ALIAS') return <input type="hidden" name="ttl" value={initial['ttl']} />
   const keepsTtl = type !== '' && type === initial['type']
   return (

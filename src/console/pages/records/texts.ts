@@ -40,7 +40,7 @@ export const recordTexts = defineTexts(
       special_short_name: `${others} also answers as ${name}, which clients look up by themselves.`,
       reverse_dropped: `${name} gets no PTR record for ${others}.`,
       beside_alias: `${name} follows ${others}, so only secondaries serve its addresses.`,
-      addresses_uncovered: `Without its ALIAS, ${name} answers with its static addresses: ${others}.`,
+      addresses_uncovered: `Without its ALIAS, ${name} answers with its addresses ${others}.`,
       alias_not_transferred: `Secondaries of ${others} need a static address for ${name}.`,
       leaves_transfer: `The secondaries of ${others} no longer get the names of ${name}.`,
     }),

@@ -206,7 +206,9 @@ describe.skipIf(!HAS_CHROMIUM)(
       await site().publish('bulk', 'hotfix', { groupName: 'PAY', srcUser: 'ops' })
       await page.locator('td', { hasText: 'version 2' }).waitFor()
       await confirm(page, 'Delete')
-      await page.getByText(/Deleted 2 configs · PAY\/bulk: .*Somebody else has changed/).waitFor()
+      await page
+        .getByText(/Deleted 2 of 3 configs · PAY\/bulk: .*Somebody else has changed/)
+        .waitFor()
       expect((await site().read('bulk', { groupName: 'PAY' })).published?.content).toBe('hotfix')
       expect((await site().read('bulk-gray')).about).toBeNull()
     })

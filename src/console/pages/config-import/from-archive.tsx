@@ -28,11 +28,22 @@ effect(() => {
   archive.value = undefined
 })
 
+let lastUpload: Promise<unknown> = Promise.resolve()
+
+/** Runs an upload after the earlier ones, because the server reads one archive at a time. */
+function inTurn<Result>(send: () => Promise<Result>): Promise<Result> {
+  const result = lastUpload.then(send)
+  lastUpload = result.catch(() => undefined)
+  return result
+}
+
 async function openArchive(chosen: File): Promise<void> {
   // Each check uploads the archive again, and the file on the disk may have changed by then.
   const file = new File([await chosen.arrayBuffer()], chosen.name)
   const params = { namespaceId: namespaceId.value }
-  const { configs, others: skipped } = await upload('POST /configs/unpack', params, file)
+  const { configs, others: skipped } = await inTurn(() =>
+    upload('POST /configs/unpack', params, file),
+  )
   const byKey = new Map(configs.map((config) => [configRowKey(config), config]))
   archive.value = {
     number: (archive.value?.number ?? 0) + 1,
@@ -52,14 +63,9 @@ async function openArchive(chosen: File): Promise<void> {
   }
 }
 
-/** The last check. The server reads one archive at a time, so the next must wait for it. */
-let lastCheck: Promise<unknown> = Promise.resolve()
-
 async function checkArchive(file: File, id: string): Promise<ReadonlyMap<string, string>> {
   const params = { namespaceId: id, singly: true }
-  const check = lastCheck.then(() => upload('POST /configs/check-archive', params, file))
-  lastCheck = check.catch(() => undefined)
-  const { invalid } = await check
+  const { invalid } = await inTurn(() => upload('POST /configs/check-archive', params, file))
   return new Map(
     invalid.map(({ group, dataId: name, reason }) => [configRowKey({ group, name }), reason]),
   )

@@ -96,11 +96,15 @@ export async function deleteRecord(set: RecordSetJson): Promise<void> {
   const params = { name, type, expected: JSON.stringify(expectationOf(set)), wait: true }
   const send = (options: WriteOptions): Promise<RecordEditResponse> =>
     explained(callRoute('DELETE /record', { ...params, ...options }))
-  const sent = confirmAndSend(() => send(PREVIEW), send, (preview) => ({
-    title,
-    text: [values, ...describeWarnings(preview?.warnings)].join(' · '),
-    confirmText: texts.remove,
-  }))
+  const sent = confirmAndSend(
+    () => send(PREVIEW),
+    send,
+    (preview) => ({
+      title,
+      text: [values, ...describeWarnings(preview?.warnings)].join(' · '),
+      confirmText: texts.remove,
+    }),
+  )
   await toastOnError(
     sent.then((response) => {
       const aliases = response.brokenAliases.map(displayName).join(', ')

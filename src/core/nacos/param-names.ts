@@ -54,7 +54,6 @@ const LENGTHS = {
   check: 24_576,
   expected: 32_768,
   dryRun: SHORT,
-  singly: SHORT,
   create: SHORT,
   addresses: 8_192,
   definition: BY_SETTING,

@@ -31,7 +31,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'DELETE cs/config/beta': 'config gray stop a --beta',
   'POST config/promote': 'config gray promote a --beta',
   'POST configs/export': 'config export FILE',
-  'POST configs/check-archive': 'config import FILE',
+  'POST import/check': 'config import FILE',
   'POST configs/unpack': 'config import FILE',
   'POST core/namespace': 'namespace add dev',
   'PUT core/namespace': 'namespace set dev --name x --description y',

@@ -57,7 +57,7 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
       'G/blank': ' \n',
       'G/tried': 'new',
     })
-    await page.getByRole('row', { name: /blank.*will reject.*is blank/ }).waitFor()
+    await page.getByRole('row', { name: /blank.*will reject.*content/ }).waitFor()
     await page.getByRole('row', { name: /huge.*will reject/ }).waitFor()
     expect(await page.getByLabel('Select huge').isChecked()).toBe(false)
     await page.getByRole('row', { name: /tried.*gray release/ }).waitFor()
@@ -67,12 +67,12 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     await question.waitFor()
     expect(await question.getByRole('listitem').allInnerTexts()).toEqual([
       expect.stringMatching(/^G\/huge: /),
-      'G/blank: the content is blank',
+      expect.stringMatching(/^G\/blank: .*content/),
     ])
     expect(await auditLanguages(page, 'skip configs')).toEqual([])
     await confirm(page, 'Cancel')
 
-    await page.route('**/configs/check-archive?*', (route) => route.abort(), { times: 1 })
+    await page.route('**/import/check?*', (route) => route.abort(), { times: 1 })
     await button(page, 'Import 1 config into checked').click()
     await toastOf(page).getByText('Cannot reach the server.').waitFor()
     expect(await contentOf('tried', scope)).toBeUndefined()

@@ -96,7 +96,7 @@ test.skipIf(!HAS_CHROMIUM)(
 )
 
 test.skipIf(!HAS_CHROMIUM)(
-  'Back restores the scroll position, and older changes can be loaded (skipped without Chromium)',
+  'Back restores the scroll position, and a search loads older changes (skipped without Chromium)',
   async () => {
     await using own = await TestServer.start()
     const api = new NacosApi(own.url)
@@ -122,8 +122,6 @@ test.skipIf(!HAS_CHROMIUM)(
       // The filter copies its text from the URL after its first frame, which would erase the input.
       await page.getByRole('button', { name: 'Load older changes' }).waitFor()
       await page.getByLabel('Service, config or record').fill('s1000')
-      await page.getByText('No matching changes.').waitFor()
-      await page.getByRole('button', { name: 'Load older changes' }).click()
       await page.getByRole('link', { name: 's1000' }).waitFor()
       await api.register('s1000', '127.0.0.3', 80)
       await page.getByText(/127\.0\.0\.3:80 registered|2 instances registered/).waitFor()

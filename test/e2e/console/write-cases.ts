@@ -28,10 +28,10 @@ export interface WriteCase {
 export const UNSTORED_ROUTES: readonly string[] = [
   // Questions
   'POST /config/check',
-  'POST /configs/check-archive',
   'POST /configs/export',
   'POST /configs/unpack',
   'POST /host/impact',
+  'POST /import/check',
   'POST /instances/free',
   'POST /namespace/impact',
   'POST /service/check/test',

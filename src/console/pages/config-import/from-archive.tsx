@@ -6,6 +6,7 @@ import { namespaceId } from '../../foundation/router.ts'
 import { toastOnError, readOnlyReason } from '../../components/error-toast.ts'
 import { configRowKey } from '../config-list/sort-and-filter.ts'
 import { ImportFlow, ImportHeader } from './import-flow.tsx'
+import { inTurn } from './check-writes.ts'
 import type { ImportSource } from './plan.ts'
 import { importTexts } from './texts.ts'
 
@@ -28,18 +29,7 @@ effect(() => {
   archive.value = undefined
 })
 
-let lastUpload: Promise<unknown> = Promise.resolve()
-
-/** Runs an upload after the earlier ones, because the server reads one archive at a time. */
-function inTurn<Result>(send: () => Promise<Result>): Promise<Result> {
-  const result = lastUpload.then(send)
-  lastUpload = result.catch(() => undefined)
-  return result
-}
-
-async function openArchive(chosen: File): Promise<void> {
-  // Each check uploads the archive again, and the file on the disk may have changed by then.
-  const file = new File([await chosen.arrayBuffer()], chosen.name)
+async function openArchive(file: File): Promise<void> {
   const params = { namespaceId: namespaceId.value }
   const { configs, others: skipped } = await inTurn(() =>
     upload('POST /configs/unpack', params, file),
@@ -52,7 +42,6 @@ async function openArchive(chosen: File): Promise<void> {
     isArchive: true,
     isCut: false,
     skipped,
-    check: (id) => checkArchive(file, id),
     read: async (offer) => {
       const config = byKey.get(configRowKey(offer))
       return {
@@ -61,14 +50,6 @@ async function openArchive(chosen: File): Promise<void> {
       }
     },
   }
-}
-
-async function checkArchive(file: File, id: string): Promise<ReadonlyMap<string, string>> {
-  const params = { namespaceId: id, singly: true }
-  const { invalid } = await inTurn(() => upload('POST /configs/check-archive', params, file))
-  return new Map(
-    invalid.map(({ group, dataId: name, reason }) => [configRowKey({ group, name }), reason]),
-  )
 }
 
 function toOffer(config: UnpackResponse['configs'][number]): ImportSource['offers'][number] {

@@ -43,8 +43,6 @@ export interface ImportSource {
   /** If set, only the configs with these keys (`group/name`) are imported. */
   readonly only?: ReadonlySet<string> | undefined
   readonly read: (offer: SourceEntry) => Promise<SourceConfig>
-  /** Asks the server why it would refuse each config, by key. Only an archive has this. */
-  readonly check?: (namespaceId: string) => Promise<ReadonlyMap<string, string>>
   /** Reloads `offers` after they have changed. An archive cannot change. */
   readonly refetch?: () => void
   /** The source namespace, or undefined for an archive. */

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { namespace } from '../../api/me.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { findRejection } from '../config-detail/use-syntax-check.ts'
+import { checkWrites, type PlannedWrite } from './check-writes.ts'
 import { losesEncryption, type ImportSource, type ImportStep } from './plan.ts'
 
 /** Why the selected namespace would reject configs, by key. */
@@ -22,8 +23,8 @@ export function useRejections(source: ImportSource, all: readonly ImportStep[]):
   const [verdicts] = useState<Verdicts>(() => new Map())
   const [known, setKnown] = useState<Reasons>(new Map())
   const check = async (steps: readonly ImportStep[], signal?: AbortSignal): Promise<Reasons> => {
-    const reasons = await (source.check
-      ? checkArchive(source.check, steps)
+    const reasons = await (source.isArchive
+      ? checkArchive(source, steps)
       : checkSyntax(source, steps, verdicts, signal))
     const checked = new Set(steps.map(({ key }) => key))
     if (signal?.aborted !== true)
@@ -43,14 +44,19 @@ export function useRejections(source: ImportSource, all: readonly ImportStep[]):
   return { known, check }
 }
 
-async function checkArchive(
-  check: NonNullable<ImportSource['check']>,
-  steps: readonly ImportStep[],
-): Promise<Reasons> {
-  const reasons = await check(namespaceId.value)
-  // The server refuses plain text for an encrypted config, but the page asks the user about that.
-  const keys = new Set(steps.filter((step) => !losesEncryption(step)).map(({ key }) => key))
-  return new Map([...reasons].filter(([key]) => keys.has(key)))
+async function checkArchive(source: ImportSource, steps: readonly ImportStep[]): Promise<Reasons> {
+  const target = namespaceId.value
+  const writes: PlannedWrite[] = []
+  for (const step of steps) {
+    const { key, group, name: dataId, offer } = step
+    // The server refuses plain text for an encrypted config, but the page asks the user about that.
+    if (offer === undefined || losesEncryption(step)) continue
+    const { content = '', type = '' } = (await source.read(offer)).published ?? {}
+    const { description: desc = '', app: appName = '', labels = [] } = offer
+    const details = { desc, appName, config_tags: labels.join(',') }
+    writes.push({ key, form: { group, dataId, content, type, ...details } })
+  }
+  return new Map(await checkWrites(target, writes))
 }
 
 /** Another namespace has accepted these configs, so only a strict one can reject their content. */

@@ -73,7 +73,7 @@ export class EntryCheck {
   async #checkPart(namespaceId: string, entries: readonly PlannedEntry[]): Promise<void> {
     const fail = ({ kind, label }: PlannedEntry, reason: string): void =>
       void this.#reasons.set(nameOf(kind, label), reason.trim())
-    const query = { namespaceId, force: String(this.#isForced) }
+    const query = { namespaceId, force: this.#isForced }
     const file = Buffer.from(JSON.stringify(entries.map(({ kind, form }) => ({ kind, form }))))
     try {
       const { invalid } = await this.#server.upload('POST /import/check', query, file)

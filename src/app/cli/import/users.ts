@@ -15,6 +15,7 @@ import { tryParse } from '../../../kernel/try-parse.ts'
 import { importedRoleName } from './role-names.ts'
 import { formatCommand } from '../../../kernel/command-line.ts'
 import type { RawEnvelope, RawAuthRecord } from '../../remote/nacos-responses.ts'
+import { unchecked } from '../../../kernel/encode-params.ts'
 
 const PAGE_SIZE = 100
 
@@ -99,7 +100,7 @@ async function readRemovals(
   server: NacosHttpSession,
   { users, permissions }: Pick<InitialState, 'users' | 'permissions'>,
 ): Promise<ReadonlySet<string>> {
-  const revocations = await server.call('GET /access/changes', { revocations: 'true' })
+  const revocations = await server.call('GET /access/changes', { revocations: true })
   // What a release before 0.12.0 has revoked is only in the audit log.
   const log = await server.call('GET /access/changes')
   const changes = [...revocations.changes, ...log.changes]
@@ -207,7 +208,7 @@ class AccountCopier {
     if (!exists && this.#wasRemoved(revocation, `role_removed ${role}`)) return 'revoked'
     // Cairn's own API also accepts a permission for a role that currently has no users.
     if (!exists) {
-      await this.#to.call('POST /roles/rights', form)
+      await this.#to.call('POST /roles/rights', { ...form, action: unchecked(form.action) })
       this.#warnOfOtherHolders(role, `${form.resource} ${form.action}`)
     }
     this.#seenPermissions.add(name)
@@ -323,7 +324,7 @@ async function createUser(
 ): Promise<void> {
   const isLdap = username.startsWith(LDAP_PREFIX)
   const hash = isLdap ? '' : sourceHash
-  await to.call('POST /users', { username, hash, imported: 'true' })
+  await to.call('POST /users', { username, hash, imported: true })
   const command = formatCommand('user set', [username], { password: true })
   if (hash === '') {
     const why = isLdap ? 'Cairn does not support LDAP' : 'Nacos did not return its hash'

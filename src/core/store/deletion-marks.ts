@@ -37,7 +37,7 @@ export interface MarkChange {
 }
 
 /** Where a deleted record set came from. `zone` is empty for a set outside of all zones. */
-export interface MarkOrigin {
+interface MarkOrigin {
   readonly owner: string
   readonly zone: string
 }

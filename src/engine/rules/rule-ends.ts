@@ -21,7 +21,6 @@ import {
   type Subject,
 } from '../../core/registry/rules/subject.ts'
 import type { ServiceRef, Snapshot } from '../../core/registry/state.ts'
-import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { millis } from '../../kernel/brand.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { EngineClock, ExpiryClock } from '../ports.ts'
@@ -36,8 +35,6 @@ const RETRY_MS = millis(5_000)
 const NEWCOMER_MS = 86_400_000
 /** The number of such instances that are remembered. */
 const NEWCOMERS_MAX = 1_000
-/** A host's rules have a copy for the previous release, and each deleted entry needs a marker. */
-const SUBJECTS_PER_WRITE = CHANGES_PER_WRITE_MAX / 4
 /** The characters of rules that one write combines. That is far below the limit of the store. */
 const LENGTH_PER_WRITE = 100_000
 
@@ -128,7 +125,7 @@ export class RuleEnds implements Disposable {
   }
 
   async #review(): Promise<void> {
-    const { registry, book, isReady } = this.#deps
+    const { registry, book, rules, isReady } = this.#deps
     if (this.#isReviewing || registry.load.isLoading || !isReady()) return
     const entries = [...book.entries()]
     const hosts = entries.map(({ subject }) => ({ host: subject.host }))
@@ -139,15 +136,15 @@ export class RuleEnds implements Disposable {
       .map(({ ref, key }) => ({ ref, key }))
     const applied = new Set(present.flatMap(({ instance }) => rulesOf(instance)))
     const occupied = new Set(present.map(({ instance }) => canonicalHostOf(instance)))
-    const due = entries.filter(({ subject, rules }) =>
-      rules.some((rule) => {
+    const due = entries.filter(({ subject, rules: own }) =>
+      own.some((rule) => {
         const isUsed = isLastingHostRule(rule) ? occupied.has(subject.host) : applied.has(rule)
         return !book.isLive(rule) || this.#withVacancy(rule, isUsed)[0] !== rule
       }),
     )
     this.#isReviewing = true
     try {
-      for (const subjects of splitIntoWrites(due)) {
+      for (const subjects of splitIntoWrites(due, rules.subjectsPerWrite)) {
         if (!(await this.#updateVacancy(subjects))) return
       }
     } finally {
@@ -217,12 +214,15 @@ export class RuleEnds implements Disposable {
 }
 
 /** Groups the subjects of entries, so that the rules of each group fit into one write. */
-function* splitIntoWrites(entries: readonly RuleEntry[]): Generator<readonly Subject[]> {
+function* splitIntoWrites(
+  entries: readonly RuleEntry[],
+  subjectsMax: number,
+): Generator<readonly Subject[]> {
   let subjects: Subject[] = []
   let total = 0
   for (const { subject, rules } of entries) {
     const length = encodeRules(rules)?.length ?? 0
-    const isFull = subjects.length === SUBJECTS_PER_WRITE || total + length > LENGTH_PER_WRITE
+    const isFull = subjects.length === subjectsMax || total + length > LENGTH_PER_WRITE
     if (isFull && subjects.length > 0) {
       yield subjects
       subjects = []

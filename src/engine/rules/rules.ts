@@ -8,6 +8,7 @@ import { listInstancesOf, type Subject } from '../../core/registry/rules/subject
 import { parseHost, splitInstanceKey } from '../../core/registry/ids.ts'
 import { serviceId, type ServiceRef } from '../../core/registry/state.ts'
 import { instanceRecordPrefix, readInstanceKey } from '../../core/registry/storage-format.ts'
+import { CHANGES_PER_WRITE_MAX } from '../../core/store/write.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import type { Action } from '../auth/actions.ts'
 import type { Grant } from '../auth/authorizer.ts'
@@ -44,6 +45,14 @@ export class Rules {
 
   constructor(deps: Deps) {
     this.#deps = deps
+  }
+
+  /**
+   * The number of subjects that one edit changes atomically. A host's rules take two entries, and
+   * a deletion adds a marker for each. Beside an older member, each subject has its own writes.
+   */
+  get subjectsPerWrite(): number {
+    return this.#deps.former.hasOlderMember ? 1 : CHANGES_PER_WRITE_MAX / 4
   }
 
   /** Returns the rules of a subject that have not expired. */

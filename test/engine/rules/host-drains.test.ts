@@ -1,4 +1,6 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import type { StoreClient } from '../../../src/engine/store/store-client.ts'
+import { FormerForms } from '../../../src/engine/rules/former-forms.ts'
 import { parseHost } from '../../../src/core/registry/ids.ts'
 import { instance, ref } from '../../core/registry/build.ts'
 import { build, type EngineFixture } from '../build.ts'
@@ -62,6 +64,36 @@ test('the rules of many vacant hosts share their writes, and an occupied host ke
   expect(rules.list(ADMIN)).toHaveLength(121)
   await passDays(built, 7.1)
   expect(rules.list(ADMIN).map(({ subject }) => subject.host)).toEqual([KEEP.host])
+})
+
+test('of the hosts in one write, only the occupied one ends its vacancy', async () => {
+  const built = await build()
+  const { naming, hostDrains, rules } = built.member
+  await hostDrains.begin(ADMIN, { ...KEEP, allowsEmpty: true })
+  await passDays(built, 1)
+  await naming.register(WEB, FIXED)
+  await hostDrains.begin(ADMIN, { ...KEEP, host: parseHost('10.9.0.1'), allowsEmpty: true })
+  await pass(built, 61_000)
+  const vacant = rules.list(ADMIN).filter(({ rule }) => rule.vacantSince !== undefined)
+  expect(vacant.map(({ subject }) => subject.host)).toEqual(['10.9.0.1'])
+})
+
+test('beside an older member, a review does not write back a rule that has just ended', async () => {
+  const built = await build()
+  const { hostDrains, rules } = built.member
+  const durable = built.member.durable as StoreClient
+  const last = { host: '10.9.0.2' }
+  for (const host of ['10.9.0.1', last.host])
+    await hostDrains.begin(ADMIN, { ...KEEP, host: parseHost(host), allowsEmpty: true })
+  using _older = vi.spyOn(FormerForms.prototype, 'hasOlderMember', 'get').mockReturnValue(true)
+  const write = durable.write.bind(durable)
+  vi.spyOn(durable, 'write').mockImplementationOnce(async (context, decide) => {
+    const outcome = await write(context, decide)
+    await rules.edit(context, [last], () => [])
+    return outcome
+  })
+  await passDays(built, 0)
+  expect(rules.list(ADMIN).map(({ subject }) => subject.host)).toEqual(['10.9.0.1'])
 })
 
 test('an instance that registers under a rule is a problem after a day, until a person acts', async () => {

@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { sendRequest } from '../../support/send-request.ts'
@@ -59,6 +67,13 @@ check = { type = "postgres", user = "monitor", password = "${secrets[2]}" }`
   for (const secret of secrets) expect(stdout + plain.stdout).not.toContain(secret)
   const files = readdirSync(join(folder, 'secrets')).map((name) => join(folder, 'secrets', name))
   expect(files.map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600, 0o600])
+
+  // A link at the name of a secret's file is replaced, not followed.
+  const [link = ''] = files
+  rmSync(link)
+  symlinkSync(join(folder, 'first.toml'), link)
+  await run('export --from-backup first.backup --secrets-dir secrets')
+  expect(readFileSync(join(folder, 'first.toml'), 'utf8')).toBe(file)
 
   writeFileSync(join(folder, 'copy.toml'), `group = "COPY"\n${stdout}`)
   expect(await run(`apply copy.toml --server ${server.url}`)).toMatchObject({ code: 0 })

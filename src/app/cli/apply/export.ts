@@ -16,13 +16,15 @@ import type { ExportArgs } from './usage.ts'
 const BATCH = 400
 const LACKS_SECRETS =
   'the export lacks the secrets of health checks; to save them, add --secrets-dir DIR'
+const LACKS_PADDED =
+  'the export lacks a secret that begins or ends with white space; a comment names its check'
 
 interface ExportedService extends Pick<ServiceRow, 'namespace' | 'group' | 'service' | 'dns'> {
   readonly definition: JsonObject
   readonly omitted: readonly string[]
   /** The files that the definition names. Only a backup has secrets for them. */
   readonly secretFiles?: SecretFiles | undefined
-  /** True if the backup has secrets of the service, and the command no directory for them. */
+  /** True if the backup has secrets of the service, and the export lacks one of them. */
   readonly lacksSecrets?: boolean
 }
 
@@ -46,7 +48,9 @@ export async function runExport(args: ExportArgs, context: ClientCommandContext)
   for (const { secretFiles } of services) secretFiles?.write()
   context.write(text)
   if (services.some(({ lacksSecrets }) => lacksSecrets))
-    context.writeStderr(`warning: ${LACKS_SECRETS}\n`)
+    context.writeStderr(
+      `warning: ${args.flags.has('secrets-dir') ? LACKS_PADDED : LACKS_SECRETS}\n`,
+    )
   warnOfPartialMatches(args.name, matches, services, context)
   return 0
 }
@@ -93,8 +97,9 @@ async function readDefinitions(
     const secretFiles = directory === undefined ? undefined : new SecretFiles(directory, each.ref)
     let lacksSecrets = false
     const fileOf = (secret: CheckSecret): string | undefined => {
-      lacksSecrets = secretFiles === undefined
-      return secretFiles?.add(secret)
+      const file = secretFiles?.add(secret)
+      lacksSecrets ||= file === undefined
+      return file
     }
     const { definition, omitted } = exportDefinition(each, args.flags.get('owner'), fileOf)
     const dns = `${displayName(each.ref)}.${zone}`.replace(/\.$/, '')

@@ -1,9 +1,9 @@
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { serviceId, type ServiceRef } from '../../../core/registry/state.ts'
 import type { CheckSecret } from '../../../core/releases/export-definition.ts'
 import { sha256 } from '../../../kernel/hash.ts'
-import { withFileErrors, writePrivateFile } from '../config/files.ts'
+import { withFileErrors } from '../config/files.ts'
 
 /** A file name has the start of the service's name, and a digest that makes it unique. */
 const NAME_LENGTH_MAX = 60
@@ -41,7 +41,11 @@ export class SecretFiles {
     const directory = this.#directory
     for (const [path, value] of this.#values) {
       withFileErrors(directory, () => mkdirSync(directory, { recursive: true, mode: 0o700 }))
-      writePrivateFile(path, Buffer.from(`${value}\n`))
+      // An existing file may belong to another user, or be a link to one.
+      withFileErrors(path, () => {
+        rmSync(path, { force: true })
+        writeFileSync(path, `${value}\n`, { flag: 'wx', mode: 0o600 })
+      })
     }
   }
 }

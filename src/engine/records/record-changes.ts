@@ -2,6 +2,7 @@ import { TYPE } from '../../core/dns/protocol.ts'
 import { listSteps, type PlanStep } from '../../core/dns/stored/batches.ts'
 import { listSetChanges, RecordDraft } from '../../core/dns/stored/draft.ts'
 import {
+  describePrunedMarks,
   findPrunedMarks,
   listEditMarks,
   listImportMarks,
@@ -305,12 +306,13 @@ export class RecordChanges {
         if (keys.hasKeyFor(apex) || file.hasLeases) file.note(line, `${apex} ${OWNED_LEASES}`)
       }
       if (request.isPrune === true && request.owner !== undefined)
-        prunedMarks = yield* findPrunedMarks(deletionMarks, content, request.owner)
+        prunedMarks = yield* findPrunedMarks(deletionMarks, content, request.owner, rules.mayChange)
       const { files } = content
       const skippedLines = files.reduce((sum, file) => sum + file.skippedLines, 0)
       const keptEdits = files.reduce((sum, file) => sum + file.keptEdits, 0)
       const format = files[0]?.format ?? 'zone'
-      facts = { format, skippedLines, keptEdits, notes: listNotes(files) }
+      const notes = [...listNotes(files), ...describePrunedMarks(prunedMarks.length)]
+      facts = { format, skippedLines, keptEdits, notes }
       imported = new Set(content.zones.keys())
       return draft
     }

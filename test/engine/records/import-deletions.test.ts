@@ -63,6 +63,14 @@ test.each([
 const zone = (apex: string, hosts: string): string =>
   `$ORIGIN ${apex}.\n$TTL 60\n@ SOA ns root 1 60 60 60 60\n@ NS ns\nns A 10.0.0.1\n${hosts}`
 
+test('an import says that it forgets a deletion, also in a dry run', async () => {
+  const site = await Site.start()
+  await site.import(HOSTS, PRUNE)
+  await site.run('delete b.lan')
+  const { notes } = await site.import(WITHOUT_B, { ...PRUNE, isDryRun: true })
+  expect(notes).toEqual([expect.stringContaining('no longer list 1 of the record sets')])
+})
+
 test("a zone's file ends only the marks in that zone", async () => {
   const site = await Site.start()
   for (const apex of ['one', 'two']) {

@@ -30,17 +30,25 @@ export function* findPrunedMarks(
   marks: Pick<DeletionMarks, 'findOwned'>,
   content: ImportContent,
   owner: string,
+  mayChange: (name: string, isBelow: boolean) => boolean,
 ): Generator<undefined, readonly string[]> {
-  const left = marks.findOwned(
-    owner,
-    describesOnlyZones(content) ? content.zones.keys() : undefined,
-  )
+  const zones = describesOnlyZones(content) ? [...content.zones.keys()] : undefined
+  // A mark does not reveal its name, so the caller must be allowed to change every possible one.
+  if (!(zones ?? ['.']).every((apex) => mayChange(apex, true))) return []
+  const left = marks.findOwned(owner, zones)
   for (const [name, sets] of content.names) {
     if (left.size === 0) break
     for (const { type } of sets) left.delete(digestOf(markSubjectOf(name, type)))
     yield undefined
   }
   return [...left]
+}
+
+/** Returns the note of an import that ends `count` marks. */
+export function describePrunedMarks(count: number): readonly string[] {
+  if (count === 0) return []
+  const problem = `the files no longer list ${count} of the record sets that were deleted in Cairn`
+  return [`${problem}; Cairn forgets those deletions, so a later import can add them again`]
 }
 
 /** A set without an owner is marked at its first edit, after which it looks made by hand. */

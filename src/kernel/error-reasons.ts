@@ -12,6 +12,7 @@ export type ErrorReason =
   | 'alias_host_names'
   | 'alias_needs_address'
   | 'alias_target'
+  | 'archive_busy'
   | 'at_risk'
   | 'bad_address'
   | 'bad_alias'

@@ -77,9 +77,16 @@ export function isMetadata(entry: string): boolean {
   return [METADATA_FILE, LEGACY_METADATA_FILE].includes(entry.slice(entry.lastIndexOf('/') + 1))
 }
 
+const NO_CONTENT = 'empty or missing file'
+
+/** Returns true if an entry that has yielded no config was meant to be one. */
+export function lacksContent(name: string): boolean {
+  return whyLeftOut(name) === NO_CONTENT
+}
+
 /** Says why an entry of an archive has yielded no config. */
 export function whyLeftOut(name: string): string {
   if (isDesktopFile(name)) return 'macOS or Windows metadata file'
   if (!/^[\w\-.:/]*$/.test(name)) return 'names may contain only letters, digits and - _ . :'
-  return name.split('/').length === 2 ? 'empty or missing file' : 'not named GROUP/DATAID'
+  return name.split('/').length === 2 ? NO_CONTENT : 'not named GROUP/DATAID'
 }

@@ -86,6 +86,7 @@ export const BY_REASON: Readonly<Record<string, string>> = {
   not_ready: '实例没有通过健康检查，未做任何更改。',
   superseded: '其他人刚刚修改了此服务，未做任何更改。',
   unlisted: '服务文件缺少此前应用的实例，未做任何更改。',
+  archive_busy: '另一个导入或导出正在进行，请稍后重试。',
   internal: '服务器内部错误，详情见服务器日志。',
 } satisfies Record<Exclude<ErrorReason, UnwordedReason>, string>
 

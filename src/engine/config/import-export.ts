@@ -125,7 +125,8 @@ export class ConfigImportExport {
 
   /**
    * Returns the configs for which `cairn import nacos` would be refused. Writes nothing. Unless it
-   * is forced, and so lacks `keepsValid`, that import leaves edited configs alone.
+   * is forced, and so lacks `keepsValid`, that import leaves edited, deleted and unchanged configs
+   * alone.
    */
   async findInvalid(
     grant: Grant<WriteConfigs>,
@@ -133,7 +134,10 @@ export class ConfigImportExport {
     keepsValid: boolean,
   ): Promise<readonly InvalidConfig[]> {
     await this.#configs.sync(grant)
-    const written = configs.filter((each) => !keepsValid || !this.#configs.isEdited(grant, each))
+    const written: ExportedConfig[] = []
+    for (const config of configs) {
+      if (!keepsValid || !(await this.#configs.isKeptByImport(grant, config))) written.push(config)
+    }
     return (await this.#sort(grant, written, 'overwrite', keepsValid)).rejected
   }
 

@@ -47,6 +47,7 @@ import type { EntryChange } from '../../core/store/write.ts'
 import type { BridgeName, NamespaceId } from '../../core/registry/ids.ts'
 import { checkImport } from '../../core/registry/import-marks.ts'
 import { utf8Length } from '../../kernel/charsets.ts'
+import type { ExportedConfig } from '../../core/config/exported-config.ts'
 import { CairnError } from '../../kernel/errors.ts'
 import { md5 } from '../../kernel/hash.ts'
 import type { Rng } from '../../kernel/rng.ts'
@@ -395,10 +396,18 @@ export class ConfigStore {
     }
   }
 
-  /** Returns true if a config exists, and something other than an import has last written it. */
-  isEdited(grant: Grant<WriteConfigs>, { group, dataId }: Omit<ConfigRef, 'namespace'>): boolean {
-    const path = configPath({ namespace: grant.action.namespace, group, dataId })
-    return isEditedConfig(this.#configs.get(path), false)
+  /**
+   * Returns true if an import that is not forced leaves a config alone: it has that content
+   * already, or something other than an import has last written or deleted it.
+   */
+  async isKeptByImport(
+    grant: Grant<WriteConfigs>,
+    { group, dataId, content }: ExportedConfig,
+  ): Promise<boolean> {
+    const ref = { namespace: grant.action.namespace, group, dataId }
+    const existing = this.#configs.get(configPath(ref))
+    if (existing === undefined) return (await this.#latestNumber(ref)) > 0
+    return isEditedConfig(existing, true) || existing.formal?.md5 === md5(content)
   }
 
   /** Returns true for encrypted content that is written back unchanged, and so keeps its key. */

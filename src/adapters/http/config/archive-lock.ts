@@ -40,7 +40,9 @@ export class ArchiveLock implements Disposable {
 
   #preempt(): void {
     if (this.#slowStream === undefined) {
-      throw new CairnError('overloaded', 'another import or export is running: try again')
+      throw new CairnError('overloaded', 'another import or export is running: try again', {
+        reason: 'archive_busy',
+      })
     }
     this.#slowStream.destroy(
       new CairnError(

@@ -2,7 +2,8 @@ import { existsSync, realpathSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import type { ConfigVersion } from '../../../api/configs.ts'
 import { asObjects, asObject, asString } from '../../../kernel/json.ts'
-import { whyLeftOut } from '../../../adapters/config-archive/entry-names.ts'
+import { lacksContent, whyLeftOut } from '../../../adapters/config-archive/entry-names.ts'
+import { unpackConfigs } from '../../../adapters/config-archive/unpack.ts'
 import { ZipArchive } from '../../../adapters/config-archive/unzip.ts'
 import { typeFromExtension } from '../../../core/config/content-type.ts'
 import { explainIllegalName } from '../../../core/config/ids.ts'
@@ -407,6 +408,7 @@ async function upload(
   form.set('keepValid', String(!args.isForced))
   form.set('skipInvalid', String(args.skipsInvalid))
   const bytes = readBytes(file)
+  if (!args.skipsInvalid) await refuseEmptyEntries(bytes)
   form.set('file', new File([bytes], 'configs.zip'))
   const request = api.upload('config/import', form, policy.toLowerCase() === 'abort')
   const result = asObject<RawImportResult>(await request.catch(explainFailedImport))
@@ -443,6 +445,13 @@ async function upload(
     print(leftOut.map(({ name, reason }) => ({ 'not imported': name, reason })))
   }
   return 0
+}
+
+/** The server passes over a config without content, as Nacos does, and imports the others. */
+async function refuseEmptyEntries(zip: Uint8Array): Promise<void> {
+  const { others } = await unpackConfigs(zip)
+  const lines = others.filter(lacksContent).map((name) => `${name}: ${whyLeftOut(name)}`)
+  if (lines.length > 0) throw invalidEntriesError([...lines, 'nothing was imported'].join('\n'))
 }
 
 async function warnOfCipherConfigs(

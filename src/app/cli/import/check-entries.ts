@@ -1,11 +1,16 @@
 /** Asks the server which entries of an import it would refuse, before the first one is written. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ImportCheckResponse } from '../../../api/configs.ts'
 import { IMPORT_ENTRIES_MAX, type ImportEntry } from '../../../core/nacos/import-entries.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import type { NacosHttpSession } from '../../remote/nacos-session.ts'
 import type { ImportReport } from './report.ts'
+import type { ParamsOf } from '../../../api/sent-params.ts'
 
 /** The entries of one request stay below the default of `http.body_max`. */
 const PART_BYTES_MAX = 8 * 2 ** 20
+/** That is longer than the 30 s for which a slow download can keep the server busy. */
+const BUSY = { tries: 80, pauseMs: 500 } as const
 
 /** A write that the import plans. `label` is its name in the report. */
 export interface PlannedEntry extends ImportEntry {
@@ -37,6 +42,11 @@ export class EntryCheck {
     return [...lines.toSorted(), 'nothing was imported'].join('\n')
   }
 
+  /** Records an entry that has failed before it could be checked. */
+  fail(kind: ImportEntry['kind'], label: string, reason: string): void {
+    this.#reasons.set(nameOf(kind, label), reason.trim())
+  }
+
   hasFailed(kind: ImportEntry['kind'], label: string): boolean {
     return this.#reasons.has(nameOf(kind, label))
   }
@@ -60,7 +70,7 @@ export class EntryCheck {
       return await read()
     } catch (error) {
       if (!(error instanceof CairnError) || error.code === 'unavailable') throw error
-      this.#reasons.set(nameOf(kind, label), error.message.trim())
+      this.fail(kind, label, error.message)
       return undefined
     }
   }
@@ -72,11 +82,11 @@ export class EntryCheck {
 
   async #checkPart(namespaceId: string, entries: readonly PlannedEntry[]): Promise<void> {
     const fail = ({ kind, label }: PlannedEntry, reason: string): void =>
-      void this.#reasons.set(nameOf(kind, label), reason.trim())
-    const query = { namespaceId, force: this.#isForced }
+      this.fail(kind, label, reason)
+    const query: ParamsOf<'POST /import/check'> = { namespaceId, force: this.#isForced }
     const file = Buffer.from(JSON.stringify(entries.map(({ kind, form }) => ({ kind, form }))))
     try {
-      const { invalid } = await this.#server.upload('POST /import/check', query, file)
+      const { invalid } = await this.#upload(query, file)
       for (const { index, reason } of invalid) {
         const entry = entries[index]
         if (entry !== undefined) fail(entry, reason)
@@ -95,6 +105,19 @@ export class EntryCheck {
         // Release 0.12.0 lacks the route, and a key may be limited to a part of the namespace.
         this.#report.warn(`the server could not check the entries first: ${error.message}`)
       } else throw error
+    }
+  }
+
+  /** The server runs one import or export at a time, and another one is usually soon over. */
+  async #upload(query: ParamsOf<'POST /import/check'>, file: Buffer): Promise<ImportCheckResponse> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await this.#server.upload('POST /import/check', query, file)
+      } catch (error) {
+        const isBusy = error instanceof CairnError && error.reason === 'archive_busy'
+        if (!isBusy || tries === BUSY.tries) throw error
+        await sleep(BUSY.pauseMs)
+      }
     }
   }
 }

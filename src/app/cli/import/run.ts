@@ -1,4 +1,8 @@
-import { isDesktopFile, whyLeftOut } from '../../../adapters/config-archive/entry-names.ts'
+import {
+  isDesktopFile,
+  lacksContent,
+  whyLeftOut,
+} from '../../../adapters/config-archive/entry-names.ts'
 import { unpackConfigs } from '../../../adapters/config-archive/unpack.ts'
 import { RemoteNacos } from '../../../adapters/bridge/remote-nacos.ts'
 import { NODE_RUNTIME } from '../../../client/node-runtime.ts'
@@ -283,6 +287,8 @@ class Importer {
       namespace,
       forms.map((form) => ({ kind: 'configs', label: configPathOf(form), form })),
     )
+    for (const name of others.filter(lacksContent))
+      this.#check.fail('configs', name, whyLeftOut(name))
     this.#refuseInvalid()
     const unreadable = others.filter((name) => !isDesktopFile(name))
     for (const name of unreadable) this.report.reject('configs', name, whyLeftOut(name))

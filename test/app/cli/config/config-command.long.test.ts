@@ -189,6 +189,17 @@ test('an encrypted config keeps its data key when its archive is imported again'
   expect(await read()).toMatchObject({ content: 'y', encryptedDataKey: 'l' })
 })
 
+test('an empty file in an archive stops the import, unless it is skipped', async () => {
+  const packed = new ZipFile()
+  packed.addBuffer(Buffer.from('x'), 'G/full')
+  packed.addBuffer(Buffer.from(''), 'G/empty')
+  packed.end()
+  const zip = join(dir, 'empty.zip')
+  writeFileSync(zip, await buffer(packed.outputStream))
+  await expect(cairn(`import ${zip}`)).rejects.toThrow('G/empty: empty or missing file\nnothing')
+  expect(await cairn(`import ${zip}`, { 'skip-invalid': 'true' })).toMatch(/^1 +0\n.*\nG\/empty/m)
+})
+
 test('archive entries that an import ignores are listed', async () => {
   const packed = new ZipFile()
   for (const name of ['G/in', 'G/in (1)', 'G/x/y', '.DS_Store']) {

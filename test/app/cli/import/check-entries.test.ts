@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { ArchiveLock } from '../../../../src/adapters/http/config/archive-lock.ts'
 import { findSyntaxError } from '../../../../src/adapters/config-syntax/syntax-errors.ts'
 import { EntryCheck, type PlannedEntry } from '../../../../src/app/cli/import/check-entries.ts'
 import { errorWithAdvice } from '../../../../src/app/remote/api-client.ts'
@@ -54,6 +55,38 @@ test('a syntax error from a server replaces valid content only by force', async 
   expect(await target.http.text(readConfig('a.json'))).toBe('{}')
   await target.run({ url, force: 'true' })
   expect(await target.http.text(readConfig('a.json'))).toBe('{')
+})
+
+test('a repeated import does not check the configs that it leaves alone', async () => {
+  await using nacos = new FakeNacos(2)
+  await using target = await ImportTarget.start({
+    check: (type, text) => Promise.resolve(findSyntaxError(type, text) ?? 'good'),
+  })
+  const url = await nacos.listen()
+  const { configs } = nacos.contents
+  configs.set('/G/a.json', { content: '{', type: 'json' })
+  configs.set('/G/b', { content: 'x' })
+  await target.run({ url })
+  await target.http.text('PUT /cairn/v1/namespace/strict?value=true')
+  await target.http.text('DELETE /nacos/v1/cs/configs?group=G&dataId=b')
+  configs.set('/G/b', { content: 'x'.repeat(2 ** 20 + 1) })
+  configs.set('/G/c', { content: 'new' })
+  await target.run({ url })
+  expect(await target.http.text(readConfig('c'))).toBe('new')
+})
+
+test('an import waits for an export that is running', async () => {
+  await using nacos = new FakeNacos(2)
+  await using target = await ImportTarget.start()
+  nacos.contents.configs.set('/G/a', { content: 'x' })
+  const url = await nacos.listen()
+  const lock = ArchiveLock.acquire()
+  // The lock ends with the first attempt that it refuses.
+  using acquire = vi.spyOn(ArchiveLock, 'acquire')
+  const running = target.runJson({ url })
+  await expect.poll(() => acquire.mock.results[0]?.type).toBe('throw')
+  lock[Symbol.dispose]()
+  expect(await running).toMatchObject({ result: 0 })
 })
 
 const config = (dataId: string, content: string): PlannedEntry => {

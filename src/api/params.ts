@@ -41,13 +41,12 @@ export interface InstanceValues {
   enabled?: boolean
   /** Another name for enabled. */
   enable?: boolean
-  healthy?: boolean
   /** A JSON object. */
   metadata?: string
 }
 
 export interface Check {
-  /** A health check as a JSON object. */
+  /** A health check as a JSON object. Where it is optional, null removes the check. */
   check?: string
   clusterName?: string
   keepScope?: boolean
@@ -90,7 +89,7 @@ export interface Guarded {
   accept?: string
   /** Accepts every risk. */
   acceptAll?: boolean
-  /** Refuses every risk, without the exceptions. */
+  /** Also refuses the risks that the guard lets pass with a warning. */
   safe?: boolean
 }
 

@@ -258,7 +258,7 @@ export interface ApiRoutes {
       p.InstanceValues &
       p.Check &
       p.Expecting &
-      p.Released & { pending?: boolean; pendingIfChecked?: boolean }
+      p.Released & { healthy?: boolean; pending?: boolean; pendingIfChecked?: boolean }
     response: services.RegisterResponse
   }
   'POST /instance/drain': {
@@ -294,7 +294,7 @@ export interface ApiRoutes {
   }
   'GET /host/traffic': { params: p.Host; response: hosts.HostTrafficResponse }
   'GET /targets': {
-    params: Partial<p.Service>
+    params: { namespaceId?: string; groupName?: string; serviceName?: string }
     response: readonly { targets: readonly string[]; labels: Record<string, string> }[]
   }
   'GET /changes': {

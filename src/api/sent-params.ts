@@ -30,3 +30,7 @@ type NamesOf<Params> = Params extends unknown ? keyof Params : never
 export type Exact<Sent, Params> = Sent &
   NoInfer<Params> &
   NoInfer<Record<Exclude<NamesOf<Sent>, NamesOf<Params>>, never>>
+
+/** The name of a route, which is refused if the call omits parameters that the route requires. */
+export type Callable<Name, Sent, Params> = Name &
+  NoInfer<object extends Params ? unknown : object extends Sent ? 'needs parameters' : unknown>

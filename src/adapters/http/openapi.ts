@@ -215,7 +215,8 @@ function withTypes({ params = [], ...inputs }: ListedInputs = {}): Inputs {
 function listParams({ params = {} }: Inputs): readonly (readonly [string, Schema])[] {
   return Object.entries(params).map(([text, schema]) => {
     const name = paramNameOf(text)
-    const maxLength = name && schema['type'] === 'string' ? PARAM_LENGTH_MAX[name] : Infinity
+    const isText = schema['type'] === 'string' && !('enum' in schema)
+    const maxLength = name && isText ? PARAM_LENGTH_MAX[name] : Infinity
     return [text, Number.isFinite(maxLength) ? { ...schema, maxLength } : schema]
   })
 }

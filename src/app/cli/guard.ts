@@ -123,12 +123,11 @@ export class Guard {
   }
 
   #call<Response>(request: (guard: GuardParams) => Promise<Response>): Promise<Response> {
-    const form = {
-      ...(this.#accepted.size > 0 && { accept: [...this.#accepted].join(',') }),
-      ...(this.#acceptsAll && { acceptAll: true }),
-      ...(isOn(this.#flags, 'safe') && { safe: true }),
-    }
-    return request(form)
+    return request({
+      accept: [...this.#accepted].join(',') || undefined,
+      acceptAll: this.#acceptsAll || undefined,
+      safe: isOn(this.#flags, 'safe') || undefined,
+    })
   }
 
   #review(report: GuardJson): void {

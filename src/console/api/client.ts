@@ -10,7 +10,7 @@ import {
 } from './routes.ts'
 import { sessionSecret } from './session.ts'
 import { decodeErrorValues, REASON_HEADER, VALUES_HEADER } from '../../kernel/error-reasons.ts'
-import type { Exact } from '../../api/sent-params.ts'
+import type { Callable, Exact } from '../../api/sent-params.ts'
 import { encodeParams } from '../../kernel/encode-params.ts'
 
 /** A failed API request, with the HTTP status and the server's error message. */
@@ -81,7 +81,7 @@ export async function callRoute<
   Route extends Exclude<keyof Responses, keyof ApiBodies>,
   Sent = object,
 >(
-  route: Route,
+  route: Callable<Route, Sent, Params<Route>>,
   params?: Exact<Sent, Params<Route>>,
   options: RequestOptions = {},
 ): Promise<Responses[Route]> {

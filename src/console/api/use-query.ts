@@ -5,7 +5,7 @@ import { onLiveEvent } from './live.ts'
 import type { Params, Responses } from './routes.ts'
 import { Staleness } from './staleness.ts'
 import { usePolling } from './use-polling.ts'
-import type { Exact } from '../../api/sent-params.ts'
+import type { Callable, Exact } from '../../api/sent-params.ts'
 
 /** When a query is repeated: after the changes that pass a test, at an interval in ms, or never. */
 type Refresh = ((change: ChangeJson) => boolean) | number | 'once'
@@ -83,7 +83,7 @@ interface QueryRef {
  * Sends no request if the route is undefined.
  */
 export function useQuery<Route extends Extract<keyof Responses, `GET ${string}`>, Sent = object>(
-  route: Route | undefined,
+  route: Callable<Route, Sent, Params<Route>> | undefined,
   params?: Exact<Sent, Params<Route>>,
   refresh: Refresh = POLL_MS,
 ): QueryState<Responses[Route]> {

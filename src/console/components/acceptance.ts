@@ -1,4 +1,5 @@
 import type { GuardJson } from '../../api/risks.ts'
+import type { GuardParams } from '../../api/sent-params.ts'
 
 /** What the user has accepted of the server's refusals. */
 export interface Acceptance {
@@ -27,7 +28,7 @@ export function accept(before: Acceptance, report: GuardJson): Acceptance {
   return { names, isAll: before.isAll || unlistedRefusals > 0 || isTooLong }
 }
 
-export function toGuardParams({ names, isAll }: Acceptance): Readonly<Record<string, string>> {
-  if (isAll) return { acceptAll: 'true' }
+export function toGuardParams({ names, isAll }: Acceptance): GuardParams {
+  if (isAll) return { acceptAll: true }
   return names.size === 0 ? {} : { accept: [...names].join(',') }
 }

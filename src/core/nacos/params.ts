@@ -86,16 +86,29 @@ export function booleanParam(params: RequestParams, name: ParamName, fallback: b
 }
 
 /**
+ * Returns an integer parameter of Cairn's own API, or undefined if it is absent. Unlike
+ * `parseInteger`, names the parameter if its value is no integer.
+ */
+export function integerParam(params: RequestParams, name: ParamName): number | undefined {
+  const text = optionalParam(params, name)
+  if (text === '') return undefined
+  if (INTEGER.test(text)) return parseInteger(text)
+  throw new CairnError('invalid_argument', `${name} must be an integer, got ${text}`)
+}
+
+/**
  * Maximum length of a number. Needed because numbers in heartbeat JSON bypass the parameter limits.
  */
 const DIGITS_MAX = PARAM_LENGTH_MAX.weight
+
+const INTEGER = /^[+-]?\d+$/
 
 /** Matches a decimal number without backtracking. */
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/
 
 /** Parses a 32-bit integer as Java does. Throws `invalid_argument` otherwise. */
 export function parseInteger(text: string): number {
-  const isInteger = text.length <= DIGITS_MAX && /^[+-]?\d+$/.test(text)
+  const isInteger = text.length <= DIGITS_MAX && INTEGER.test(text)
   const n = isInteger ? Number(text) : Number.NaN
   if (!(n >= -2_147_483_648 && n <= 2_147_483_647)) throw notANumber(text)
   return n

@@ -14,10 +14,14 @@ interface Declared {
 }
 
 const DECLARED: Readonly<Record<string, Declared>> = description.operations
-/** The parser reads this only to refuse it. */
-const REFUSED = new Set(['step'])
+/** A parser reads `step` only to refuse it, and an override ignores `healthy`. */
+const REFUSED = new Set(['step', 'healthy'])
 /** These follow Nacos, for which every other word means false. */
 const LENIENT_FLAGS = new Set(['ephemeral', 'enabled', 'enable', 'healthy', 'beta', 'export'])
+
+/** Matches the refusal of a value that is no flag, no number or none of some words. */
+const OTHER_TYPE =
+  /must be (?:true or false|between|a number|an integer|"\w+" or|r, w or)|For input string/
 
 const isOwn = ({ path }: HttpRoute): boolean => path.startsWith('/cairn/v1/')
 
@@ -62,9 +66,18 @@ function compare({ method, path, endpoint }: HttpRoute): readonly string[] {
   ]
   for (const [name, { type, enum: words }] of Object.entries(params)) {
     const valid = words ?? { boolean: ['true'], integer: ['1'], number: ['0.5'] }[type ?? '']
+    // The parser's refusal of a strange value says what it expects.
+    const refusal = errorWith({ [name]: '?' })
+    const listed = /one of ([\w, ]+)/.exec(refusal)?.[1]?.split(', ')
+    if (
+      listed !== undefined &&
+      listed.join() !== listed.filter((word) => words?.includes(word)).join()
+    )
+      faults.push(`also accepts other values of ${name}: ${refusal}`)
+    if (type === 'integer' && accepts(name, '0.5')) faults.push(`accepts ${name}=0.5`)
     if (valid === undefined) {
-      if (errorWith({ [name]: '?' }).endsWith('must be true or false'))
-        faults.push(`reads ${name} as a boolean`)
+      if (LENIENT_FLAGS.has(name) || OTHER_TYPE.test(refusal))
+        faults.push(`does not read ${name} as text: ${refusal}`)
       continue
     }
     faults.push(
@@ -107,3 +120,13 @@ test('the parsers of the other routes read what listed-inputs.json lists', async
     'to rewrite the list, run `npm test -- declared-inputs -u`',
   )
 })
+
+test.each(['services?limit', 'services?skip', 'series?minutes'])(
+  '%s=x names the parameter',
+  async (query) => {
+    await using fixture = new HttpFixture()
+    const { status, text } = await fixture.request(`GET /cairn/v1/${query}=x`)
+    expect(status).toBe(400)
+    expect(text).toContain(`${query.split('?')[1]} must be an integer, got x`)
+  },
+)

@@ -49,7 +49,7 @@ test.each([
   ['upstream request timeout', 'A proxy timed out waiting for Cairn'],
 ])('status 504 with the body %s is reported as "%s"', async (body, message) => {
   const url = await serve((_, response) => void response.writeHead(504).end(body))
-  await expect(callRoute(url, 'POST /instance/drain')).rejects.toThrow(message)
+  await expect(sendRoute(url, 'POST /instance/drain', {})).rejects.toThrow(message)
 })
 
 test.each([
@@ -126,7 +126,7 @@ test.each(['<html>Please sign in</html>', '{}', '[]', 'null', '{"message":"ok"}'
     const withKey = url.replace('//', '//:secret@')
     const calls = [
       () => callRoute(withKey, 'GET /cluster'),
-      () => callRoute(withKey, 'POST /instance/drain'),
+      () => sendRoute(withKey, 'POST /instance/drain', {}),
       () => fetchVisibleNamespaces(withKey),
       () => new ConfigApi(withKey, '').call('GET /config/versions', { dataId: 'a' }),
     ]
@@ -211,4 +211,6 @@ test('parameters are sent as text, and a wrong one does not compile', async () =
   await callRoute(url, route, { ...host, keep: 'no' })
   // @ts-expect-error The host is required.
   await callRoute(url, route, { keep: false })
+  // @ts-expect-error So the parameters are required.
+  await callRoute(url, route)
 })

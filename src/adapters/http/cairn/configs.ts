@@ -9,7 +9,7 @@ import {
   type Config,
   type Release,
 } from '../../../core/config/state.ts'
-import { optionalParam, parseInteger, requiredParam } from '../../../core/nacos/params.ts'
+import { optionalParam, integerParam, requiredParam } from '../../../core/nacos/params.ts'
 import {
   parseChannel,
   parseConfigRef,
@@ -305,7 +305,7 @@ function getVersion({ configs }: HttpDeps): AnyEndpoint {
     route: 'GET /config/version',
     parse: ({ params }) => ({
       config: parseConfigRef(params, V3_CONFIG_PARAMS),
-      number: parseInteger(optionalParam(params, 'number') || '1'),
+      number: integerParam(params, 'number') ?? 1,
     }),
     access: readsConfig,
     async handle({ number }, grant) {

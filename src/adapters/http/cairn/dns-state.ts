@@ -1,7 +1,7 @@
 import { domainToASCII } from 'node:url'
 import type { SeriesResponse } from '../../../api/overview.ts'
 import { formatName, lowerName, parseName } from '../../../core/dns/name.ts'
-import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
+import { optionalParam, integerParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { splitGroupedName } from '../../../core/registry/ids.ts'
 import type { DnsSeriesResult } from '../../../engine/queries/dns-series.ts'
 import { invalid } from '../../../kernel/errors.ts'
@@ -129,8 +129,7 @@ function toRoundedMs(seconds: number | null): number | null {
 }
 
 function parseMinutes(params: RequestParams): number {
-  const text = optionalParam(params, 'minutes')
-  const minutes = text === '' ? MINUTES_MAX : parseInteger(text)
+  const minutes = integerParam(params, 'minutes') ?? MINUTES_MAX
   if (minutes >= 1 && minutes <= MINUTES_MAX) return minutes
-  throw invalid(`minutes must be between 1 and ${MINUTES_MAX}, got ${text}`)
+  throw invalid(`minutes must be between 1 and ${MINUTES_MAX}, got ${minutes}`)
 }

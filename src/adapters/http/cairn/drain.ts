@@ -1,10 +1,5 @@
 import type { InstanceIdentityJson, InstanceJson, DrainResponse } from '../../../api/services.ts'
-import {
-  booleanParam,
-  optionalParam,
-  parseInteger,
-  type RequestParams,
-} from '../../../core/nacos/params.ts'
+import { booleanParam, integerParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseInstanceAddress, type InstanceAddress } from '../../../core/nacos/parse-instance.ts'
 import type { Drain, Instance } from '../../../core/registry/instance.ts'
 import type { AnyEndpoint } from '../endpoint.ts'
@@ -113,10 +108,9 @@ export function parseReadiness(params: RequestParams): {
   readonly ifReady: boolean
   readonly heardWithinMs: number | undefined
 } {
-  const within = optionalParam(params, 'heardWithinMs')
   return {
     ifReady: booleanParam(params, 'ifReady', false),
-    heardWithinMs: within === '' ? undefined : parseInteger(within),
+    heardWithinMs: integerParam(params, 'heardWithinMs'),
   }
 }
 

@@ -1,4 +1,4 @@
-import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
+import { integerParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { invalid } from '../../../kernel/errors.ts'
 
 /** Default and maximum number of entries in a list response. */
@@ -12,8 +12,7 @@ export function parseListLimit(
   fallback: number = LIST_LIMIT_MAX,
   max: number = LIST_LIMIT_MAX,
 ): number {
-  const text = optionalParam(params, 'limit')
-  const limit = text === '' ? fallback : parseInteger(text)
+  const limit = integerParam(params, 'limit') ?? fallback
   if (limit >= 0 && limit <= max) return limit
-  throw invalid(`limit must be between 0 and ${max}, got ${text}`)
+  throw invalid(`limit must be between 0 and ${max}, got ${limit}`)
 }

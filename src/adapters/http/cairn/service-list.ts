@@ -1,4 +1,4 @@
-import { optionalParam, parseInteger, type RequestParams } from '../../../core/nacos/params.ts'
+import { optionalParam, integerParam, type RequestParams } from '../../../core/nacos/params.ts'
 import { parseNamespaceId } from '../../../core/registry/ids.ts'
 import { worstStatusOf } from '../../../core/routing/name-status.ts'
 import type { DatedStatus } from '../../../core/routing/status-record.ts'
@@ -23,7 +23,7 @@ export function servicesEndpoint(deps: HttpDeps): AnyEndpoint {
       group: optionalParam(params, 'groupName'),
       state: parseState(params),
       owner: optionalParam(params, 'owner'),
-      skip: parseInteger(optionalParam(params, 'skip') || '0'),
+      skip: integerParam(params, 'skip') ?? 0,
       limit: parseListLimit(params),
       idleMs: parseNotAskedFor(params),
     }),

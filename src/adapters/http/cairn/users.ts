@@ -5,7 +5,7 @@ import { bcryptSaltOf, isBcrypt, type Account } from '../../../core/auth/state.t
 import {
   optionalParam,
   booleanParam,
-  parseInteger,
+  integerParam,
   requiredParam,
 } from '../../../core/nacos/params.ts'
 import { CairnError, invalid } from '../../../kernel/errors.ts'
@@ -144,7 +144,7 @@ function keyEndpoints({ accountAdmin, clock }: UserDeps): readonly AnyEndpoint[]
     isAboutAccounts: true,
     parse: (request) => ({
       name: parseUsername(request),
-      days: parseDays(optionalParam(request.params, 'days')),
+      days: parseDays(request),
       note: optionalParam(request.params, 'desc'),
     }),
     access: admin,
@@ -174,11 +174,10 @@ function parseUsername({ params }: ApiRequest): Account['name'] {
 }
 
 /** Parses a key's lifetime in days. Returns undefined, meaning no expiry, if `text` is empty. */
-function parseDays(text: string): number | undefined {
-  if (text === '') return undefined
-  const days = parseInteger(text)
-  if (days > 0 && days <= DAYS_MAX) return days
-  throw invalid(`days must be between 1 and ${DAYS_MAX}, got ${text}`)
+function parseDays({ params }: ApiRequest): number | undefined {
+  const days = integerParam(params, 'days')
+  if (days === undefined || (days > 0 && days <= DAYS_MAX)) return days
+  throw invalid(`days must be between 1 and ${DAYS_MAX}, got ${days}`)
 }
 
 /** The stamp is random and changes with the password, so its hash reveals nothing. */

@@ -88,7 +88,9 @@ function describeAuthMode(access: AccessResponse, url: string): string {
   const roles = anonymousRoles.filter((role) => role !== 'metrics')
   const rolesNote =
     roles.length === 0 ? '' : `; anonymous clients have the roles ${roles.join(', ')}`
-  const lockedHint = locked ? '\nNo user exists yet. Create one: cairn user add NAME --admin' : ''
+  const lockedHint = locked
+    ? '\nNo administrator exists yet. Create one: cairn user add NAME --admin'
+    : ''
   if (closedNamespaces === null) return `Authentication is enabled${rolesNote}.${lockedHint}`
   const closed = closedNamespaces.join(' ')
   const notes = `${gaps.map(describeGap).join('')}${lockedHint}`

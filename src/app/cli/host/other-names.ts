@@ -18,6 +18,7 @@ import { isHostDrained, isOnline } from '../../remote/host-instances.ts'
 import { forEachConcurrent } from '../../remote/for-each-concurrent.ts'
 import type { HostInstanceJson } from '../../../api/hosts.ts'
 import { listNames } from '../../../core/problems/list-names.ts'
+import type { ParamsOf } from '../../../api/sent-params.ts'
 
 const LOOPBACK = /^(127\.|::1$)/
 const LOOKUPS_MAX = 100
@@ -126,7 +127,7 @@ async function askServer(
   type: string,
   url: string,
 ): Promise<readonly string[] | undefined> {
-  const question = { name, type, tcp: true, limit: 1 }
+  const question: ParamsOf<'GET /dns/explain'> = { name, type, tcp: true, limit: 1 }
   const explanation = await requestExplanation(url, question).catch(() => undefined)
   if (explanation === undefined || explanation.rcode === 'SERVFAIL') return undefined
   return explanation.answer

@@ -22,7 +22,7 @@ import type { GuardParams } from '../../../api/sent-params.ts'
 type WriteOptions = GuardParams & Pick<Params<'PUT /record'>, 'dryRun' | 'wait'>
 
 /** Turns a change of records into its preview. */
-export const PREVIEW = { dryRun: true, wait: false } as const
+export const PREVIEW: WriteOptions = { dryRun: true, wait: false }
 
 export function displayName(name: string): string {
   return name.replace(/\.$/, '')

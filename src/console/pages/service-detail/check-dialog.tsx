@@ -52,7 +52,7 @@ export function CheckDialog({ serviceId, service, refetch, stored, taken, onClos
   const [form, setForm] = useState(() => toCheckForm(stored.check))
   const [cluster, setCluster] = useState(stored.cluster)
   const [isPasswordRemoved, setPasswordRemoved] = useState(false)
-  const params = { ...serviceId, clusterName: cluster?.trim() }
+  const params: Omit<CheckParams, 'expected'> = { ...serviceId, clusterName: cluster?.trim() }
   const edited = toCheck(form, stored.check)
   const isSameLogin = edited.type === stored.check?.type && edited['user'] === stored.check['user']
   const isTyped = 'password' in edited

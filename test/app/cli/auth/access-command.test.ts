@@ -41,7 +41,7 @@ async function cairn(line: string, flags: Readonly<Record<string, string>> = {})
 const GENERATE = { generate: 'true' }
 const JSON_ONLY = { output: 'json' }
 
-const LOCKED = 'No user exists yet. Create one: cairn user add NAME --admin\n'
+const LOCKED = 'No administrator exists yet. Create one: cairn user add NAME --admin\n'
 
 /** Registers an instance as a client, anonymously by default, and returns the HTTP status. */
 async function register(namespaceId: string, credentials = {}): Promise<number> {
@@ -141,7 +141,7 @@ test('authentication can be required one namespace at a time', async () => {
   expect(await cairn('auth disable prod')).toContain('enabled in dev')
   expect([await register('prod'), await register('dev')]).toEqual([200, 403])
   expect(await cairn('auth enable', yes)).toBe(
-    'Authentication is enabled.\nNo user exists yet. Create one: cairn user add NAME --admin\n',
+    'Authentication is enabled.\nNo administrator exists yet. Create one: cairn user add NAME --admin\n',
   )
   expect([await register('prod'), await register('new')]).toEqual([403, 403])
   expect(await cairn('auth disable prod')).toContain('writer@prod')

@@ -112,6 +112,19 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
     })
   })
 
+  test('a host whose instances are all drained can be drained, and says when it returns', async () => {
+    await define('single', { instances: ['127.0.8.1:80', '127.0.8.2:80'] })
+    await drain('single', '127.0.8.1', '80')
+    await browser.visit(`${server().url}/#/hosts/127.0.8.1`, async (page) => {
+      await button(page, 'Drain host').click()
+      await button(page.getByRole('dialog'), 'Drain host').click()
+      await button(page, 'Return to service').waitFor()
+      await button(page, 'Drain host').first().waitFor({ state: 'detached' })
+      await button(page.getByRole('row', { name: 'whole host' }), 'End').press('Enter')
+      await page.getByRole('dialog').getByText('The host returns to traffic').waitFor()
+    })
+  })
+
   test('unsaved weights outlast a visit to another tab, and underscores are explained', async () => {
     await define('user_service', { instances: ['127.0.6.1:80', '127.0.6.2:80'] })
     using dns = new DnsClient(server().dns)

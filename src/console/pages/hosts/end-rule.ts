@@ -16,9 +16,10 @@ export async function confirmAndEndRule(rule: RuleJson): Promise<void> {
   const ending = rules.filter((other) => endsTogether(rule, other))
   if (ending.length === 0) return
   const subject = describeSubject(rule)
+  const text = texts.endText(ending.length)
   const isConfirmed = await confirmDialog({
     title: texts.endTitle(subject),
-    text: texts.endText(ending.length),
+    text: rule.port === undefined ? texts.hostReturns(text) : text,
     warnings: ending.map((one) => describeOrigin(describeEffect(one), one)),
     confirmText: texts.end,
   })

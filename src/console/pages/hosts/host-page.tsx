@@ -64,6 +64,8 @@ export function HostPage({ host }: { host: string }) {
   )
   const rules = value?.rules ?? []
   const isDrained = writable.some(isHostDrained) || rules.length > 0 || Boolean(value?.kept?.length)
+  // Draining every instance does not drain the host: an instance that registers later gets traffic.
+  const mayDrain = writable.some((one) => isOnline(one) || (one.isDrained && !isDrained))
   const [targets, setTargets] = useState<HostResponse['instances']>()
   return (
     <>
@@ -79,7 +81,7 @@ export function HostPage({ host }: { host: string }) {
           {offline.length > 0 && !isDrained && (
             <Button text={texts.restore} onClick={() => confirmAndBringOnline(offline, refetch)} />
           )}
-          {writable.some(isOnline) && (
+          {mayDrain && (
             <Button
               variant="main"
               text={texts.drain}

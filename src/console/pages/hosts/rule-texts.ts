@@ -31,6 +31,9 @@ export const ruleTexts = defineTexts(
     endTitle: (subject: string) => `End this for ${subject}?`,
     endText: (count: number): string =>
       count === 1 ? 'This ends:' : 'These can only be ended together:',
+    hostReturns: (ending: string) =>
+      'The host returns to traffic, except for instances that are unhealthy, offline or drained ' +
+      `for another reason. ${ending}`,
     ended: (subject: string) => `Ended for ${subject}.`,
     othersTitle: 'End the drains of others too?',
     othersText: 'These drains are not yours. Their owners may still need them.',
@@ -69,6 +72,8 @@ export const ruleTexts = defineTexts(
     end: '结束',
     endTitle: (subject) => `结束 ${subject} 的此项设置？`,
     endText: (count) => (count === 1 ? '将结束：' : '以下各项只能一并结束：'),
+    hostReturns: (ending) =>
+      `此主机将恢复流量，不健康、已下线或因其他原因摘流的实例除外。${ending}`,
     ended: (subject) => `已结束 ${subject} 的此项设置。`,
     othersTitle: '同时结束他人的摘流？',
     othersText: '以下摘流不属于你，其所有者可能仍然需要。',

@@ -9,6 +9,7 @@ import {
   type StreamRoute,
 } from './routes.ts'
 import { sessionSecret } from './session.ts'
+import { isWrite, watchWrite } from './writes.ts'
 import { decodeErrorValues, REASON_HEADER, VALUES_HEADER } from '../../kernel/error-reasons.ts'
 import type { Callable, Exact } from '../../api/sent-params.ts'
 import { encodeParams } from '../../kernel/encode-params.ts'
@@ -34,6 +35,9 @@ export class ApiRequestError extends Error {
     this.status = status
   }
 }
+
+/** A write has got no response, so the server may or may not have made the change. */
+export class UnansweredWriteError extends ApiRequestError {}
 
 /** Returns true if the server rejected a write because its parameter `expected` did not match. */
 export function isStaleWrite(error: unknown): boolean {
@@ -85,7 +89,7 @@ export async function callRoute<
   params?: Exact<Sent, Params<Route>>,
   options: RequestOptions = {},
 ): Promise<Responses[Route]> {
-  return parseResponse(await sendForm(route, params, options))
+  return awaitResult(route, params, sendForm(route, params, options))
 }
 
 function sendForm(
@@ -108,7 +112,7 @@ export async function sendJson<Route extends keyof ApiBodies, Sent = object>(
   const { method } = splitRoute(route)
   const headers = { 'content-type': 'application/json' }
   const body = JSON.stringify(value)
-  return parseResponse(await call(buildApiUrl(route, query), { method, headers, body }))
+  return awaitResult(route, query, call(buildApiUrl(route, query), { method, headers, body }))
 }
 
 /** Uploads a file as a multipart form. */
@@ -119,7 +123,7 @@ export async function upload<Route extends Extract<keyof Responses, `POST ${stri
 ): Promise<Responses[Route]> {
   const body = new FormData()
   body.set('file', file)
-  return parseResponse(await call(buildApiUrl(route, params), { method: 'POST', body }))
+  return awaitResult(route, params, call(buildApiUrl(route, params), { method: 'POST', body }))
 }
 
 /** Rejects with an `ApiRequestError` unless the server has the file. Bypasses caches. */
@@ -207,6 +211,20 @@ async function call(url: string, init: Init, tries: number = TRIES_MAX): Promise
   const isRefusal = reason === 'at_risk' || reason === 'not_ready'
   const refusal: GuardJson | undefined = isRefusal ? JSON.parse(body) : undefined
   throw new ApiRequestError(status, message, { reason, values, nacosCode, refusal })
+}
+
+/** Returns the parsed response. Reports a write that is slow, or that gets no response. */
+async function awaitResult<Result>(
+  route: AnyRoute,
+  params: object | undefined,
+  request: Promise<Response>,
+): Promise<Result> {
+  const result = request.then(parseResponse<Result>)
+  if (!isWrite(route, params)) return result
+  return watchWrite(result).catch((error: unknown) => {
+    const isUnanswered = error instanceof ApiRequestError && error.status === 0
+    throw isUnanswered ? new UnansweredWriteError(0, '') : error
+  })
 }
 
 async function parseResponse<Result>(response: Response): Promise<Result> {

@@ -1,4 +1,4 @@
-import { ApiRequestError } from '../api/client.ts'
+import { ApiRequestError, UnansweredWriteError } from '../api/client.ts'
 import { me, namespace } from '../api/me.ts'
 import { namespaceId } from '../foundation/router.ts'
 import { describeServerError } from '../foundation/server-errors.ts'
@@ -23,6 +23,7 @@ export function userErrorMessage(error: unknown): string {
   const texts = shellTexts()
   if (!(error instanceof ApiRequestError))
     return error instanceof Error ? error.message : String(error)
+  if (error instanceof UnansweredWriteError) return texts.unansweredWrite
   if (error.status === 0) return texts.unreachable
   if (error.status === 401) return texts.sessionEnded
   return error.status === 403

@@ -66,6 +66,10 @@ export const shellTexts = defineTexts(
     backToNow: 'Back to now',
     goBack: 'Go back…',
     unreachable: 'Cannot reach the server.',
+    unansweredWrite:
+      'Cannot reach the server. The outcome is unknown, ' +
+      'so check whether the change was made before you repeat it.',
+    noResultYet: 'The change has been sent, and has no result yet.',
     loadFailed: 'Failed to load.',
     permissionDenied: 'Permission denied.',
     requestPermission: (namespace: string) =>
@@ -145,6 +149,8 @@ export const shellTexts = defineTexts(
     backToNow: '回到当前',
     goBack: '快速选择…',
     unreachable: '无法连接服务器。',
+    unansweredWrite: '无法连接服务器。结果未知，重试前请先确认变更是否已生效。',
+    noResultYet: '变更已发出，尚无结果。',
     loadFailed: '加载失败。',
     permissionDenied: '没有查看权限。',
     requestPermission: (namespace) => `请管理员授予命名空间 ${namespace} 的读取权限。`,

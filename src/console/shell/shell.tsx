@@ -14,6 +14,7 @@ import { ConfirmDialogHost } from '../components/confirm-dialog.tsx'
 import { shellTexts } from '../foundation/texts.ts'
 import { BulkJobProgress } from '../components/bulk-job.tsx'
 import { Toaster } from '../foundation/toast.tsx'
+import { SlowWriteNote } from './slow-write-note.tsx'
 import { TopBar } from './top-bar.tsx'
 import { UpdateBanner } from '../components/update-banner.tsx'
 import { fillText } from '../components/fill-text.ts'
@@ -87,6 +88,7 @@ export function Shell() {
         </nav>
       </div>
       <Toaster />
+      <SlowWriteNote />
       <BulkJobProgress />
       <ConfirmDialogHost />
       <ClickShield />

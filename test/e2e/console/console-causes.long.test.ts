@@ -1,4 +1,4 @@
-import type { Locator, Page } from 'playwright-core'
+import type { Locator, Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import type { RulesResponse } from '../../../src/api/rules.ts'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
@@ -122,6 +122,26 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
       await button(page, 'Drain host').first().waitFor({ state: 'detached' })
       await button(page.getByRole('row', { name: 'whole host' }), 'End').press('Enter')
       await page.getByRole('dialog').getByText('The host returns to traffic').waitFor()
+    })
+  })
+
+  test('a deletion that hangs has no result yet, and an unknown outcome once it is dropped', async () => {
+    await define('stuck', { instances: ['127.0.9.1:80'] })
+    await browser.visit(pageOf('stuck'), async (page) => {
+      const note = page.getByText('The change has been sent, and has no result yet.')
+      await button(page, 'Delete service').click()
+      const confirm = page.getByRole('dialog').getByRole('button', { name: /^Delete/ })
+      await confirm.waitFor()
+      const held = Promise.withResolvers<Route>()
+      await page.route('**/cairn/v1/service?*', (route) =>
+        route.request().method() === 'DELETE' ? held.resolve(route) : route.fallback(),
+      )
+      await confirm.click()
+      await note.waitFor()
+      expect(await page.getByRole('dialog').count()).toBe(0)
+      await (await held.promise).abort()
+      await page.getByText('The outcome is unknown').waitFor()
+      expect(await note.count()).toBe(0)
     })
   })
 

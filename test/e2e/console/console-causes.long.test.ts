@@ -175,6 +175,9 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
     await browser.visit(pageOf('orders'), async (page) => {
       await page.getByText('The wait includes the grace').waitFor()
       expect(await textOf(page)).toMatch(/Minimum of healthy instances\s+2\s+Grace\s+600 s/)
+      expect(await textOf(page)).toContain('after an A or AAAA lookup within that time')
+      const history = page.getByText('Only since this server started.').getByRole('link')
+      expect(await history.getAttribute('href')).toContain('/orders/changes')
       expect(await auditLanguages(page, 'grace')).toEqual([])
 
       await page.locator('.top-end > button[lang="zh-CN"]').click()
@@ -185,7 +188,8 @@ describe.skipIf(!HAS_CHROMIUM)('what the pages explain (skipped without Chromium
       await page.goto(`${server().url}/#/dns?name=orders.nacos&type=A&client=10.0.0.21`)
       await page.getByText('第二个地址是备用地址').waitFor()
       await page.locator('.top-end > button[lang="en"]').dispatchEvent('click')
-      await page.getByText('The second address is a spare').waitFor()
+      await page.getByText('The second address is a spare. Most programs try it').waitFor()
+      expect(await textOf(page)).toContain('some programs keep an address')
     })
   })
 })

@@ -91,7 +91,7 @@ export const dnsTexts = defineTexts(
         : `The answer can be cached for ${number(seconds)} s`,
     cachedDetail: (seconds: number): string =>
       seconds === 0
-        ? 'clients see changes immediately'
+        ? 'resolvers see changes immediately, but some programs keep an address for a while'
         : 'clients may not see a change until the cached answer expires',
     hidden: 'You do not have permission to view this service',
     hiddenDetail: (records: number): string =>
@@ -180,7 +180,9 @@ export const dnsTexts = defineTexts(
     cached: (seconds) =>
       seconds === 0 ? '应答不会被缓存（TTL 为 0）' : `应答最多缓存 ${number(seconds)} 秒`,
     cachedDetail: (seconds) =>
-      seconds === 0 ? '客户端会立即看到变更' : '在此期间客户端可能看不到变更',
+      seconds === 0
+        ? '解析器会立即看到变更，但有些程序会将地址缓存一段时间'
+        : '在此期间客户端可能看不到变更',
     hidden: '你没有查看此服务的权限',
     hiddenDetail: (records) => `客户端得到 ${number(records)} 条记录`,
     nameKinds: NAME_KINDS_ZH,

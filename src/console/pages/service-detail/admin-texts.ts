@@ -71,7 +71,9 @@ export const adminTexts = defineTexts(
     settings: 'Settings',
     grace: 'Grace',
     graceValue: (seconds: string) => `${seconds} s`,
-    graceHint: 'A drain waits this long for callers that keep an address, such as the JVM.',
+    graceHint:
+      'A drain waits this long if a caller may still keep the address: mainly after an A or AAAA ' +
+      'lookup within that time, or with a Java subscriber.',
     threshold: 'Protect threshold',
     thresholdField: 'Protect threshold (0 to 1)',
     thresholdDetail:
@@ -120,7 +122,9 @@ export const adminTexts = defineTexts(
     settings: '设置',
     grace: '宽限期',
     graceValue: (seconds) => `${seconds} 秒`,
-    graceHint: '摘流后，为会缓存地址的调用方（如 JVM）等待的时长。',
+    graceHint:
+      '仅当调用方可能仍缓存着地址时，摘流才等待这么久：' +
+      '主要是此时长内有过 A 或 AAAA 查询，或有 Java 订阅者。',
     threshold: '保护阈值',
     thresholdField: '保护阈值（0 到 1）',
     thresholdDetail: '健康实例的比例降到此值时，不健康实例也会被返回，以免压垮剩余的健康实例。',

@@ -15,6 +15,7 @@ import { QueryResult } from '../../components/query-result.tsx'
 import { riskTexts } from '../../components/risk-texts.ts'
 import { registerCommand } from '../../components/shell-words.ts'
 import { totalInstances } from '../../components/instance-dots.tsx'
+import { linkTo } from '../../foundation/router.ts'
 import { InstanceActions } from './actions.ts'
 import { DnsLookupPanel } from './dns-lookup-panel.tsx'
 import { InstanceTableRow } from './instance-row.tsx'
@@ -86,6 +87,10 @@ export function InstancesTab(props: InstancesTabProps) {
           <QueryResult query={changes}>
             {({ changes: list }) => <ChangeFeed changes={list} max={RECENT_CHANGES} />}
           </QueryResult>
+          <p class="foot">
+            {feedTexts().sinceStart}
+            <a href={linkTo(['services', groupName, serviceName, 'changes'])}>{feedTexts().all}</a>
+          </p>
         </Panel>
       </div>
     </div>

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
-import { NacosApi } from '../../support/nacos-api.ts'
+import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { TestServer } from '../../support/server.ts'
+import { findOverflow } from './page-audit.ts'
 
 const browser = new TestBrowser()
 const PHONE = { viewport: { width: 390, height: 844 } }
@@ -77,6 +78,28 @@ test.skipIf(!HAS_CHROMIUM)(
       await page.clock.runFor(1_000)
       await page.getByRole('link', { name: 'orders', exact: true }).waitFor()
       expect(await page.getByText('Cannot reach the server.').count()).toBe(0)
+    })
+  },
+)
+
+test.skipIf(!HAS_CHROMIUM)(
+  'the tables of instances fit a small phone and a laptop (skipped without Chromium)',
+  async () => {
+    await using server = await TestServer.start()
+    const api = new NacosApi(server.url)
+    for (const host of [1, 2, 3, 4])
+      await api.register('orders', `127.0.10.${host}`, 28_010, `${EPHEMERAL}&weight=${host}`)
+    await api.call('POST', '/cairn/v1/instance/drain?serviceName=orders&ip=127.0.10.1&port=28010')
+    await browser.visit(`${server.url}/#/services/DEFAULT_GROUP/orders`, async (page) => {
+      await page.getByRole('button', { name: 'Return to service' }).waitFor()
+      for (const width of [1_280, 1_366, 1_401, 1_440])
+        expect(await findOverflow(page, width), `at ${width} px`).toEqual([])
+
+      await page.goto(`${server.url}/#/dns?name=orders.nacos&type=A`)
+      await page.getByText('Not in this answer').first().waitFor()
+      expect(await findOverflow(page, 375)).toEqual([])
+      const reason = page.getByText('but not selected').filter({ visible: true }).first()
+      expect((await reason.boundingBox())?.width).toBeGreaterThan(120)
     })
   },
 )

@@ -42,6 +42,12 @@ const FIND_OVERFLOW = `(async () => {
   return found
 })()`
 
+/** Returns what overflows horizontally once the window has the given width. */
+export async function findOverflow(page: Page, width: number): Promise<string[]> {
+  await page.setViewportSize({ width, height: HEIGHT })
+  return page.evaluate<string[]>(FIND_OVERFLOW)
+}
+
 /**
  * Returns the layout and accessibility defects of the page as it is, including an open dialog:
  * horizontal overflow at 390, 1,024 and 1,440 px, and axe violations in both themes. Each defect
@@ -52,8 +58,7 @@ export async function auditPage(page: Page, label: string): Promise<readonly str
   const found: string[] = []
   if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(AXE)
   for (const width of WIDTHS) {
-    await page.setViewportSize({ width, height: HEIGHT })
-    const defects = await page.evaluate<string[]>(FIND_OVERFLOW)
+    const defects = await findOverflow(page, width)
     if (SCREENSHOTS !== undefined) {
       const language = await page.evaluate<string>('document.documentElement.lang')
       const name = `${label.replaceAll(/\W+/g, '-').slice(-100)}-${language}-${width}.png`

@@ -4,6 +4,7 @@ import { denialTexts } from '../../components/denial-texts.ts'
 import { StatusBadge } from '../../components/state.tsx'
 import { DataTable } from '../../components/table.tsx'
 import { withCheckError } from '../../components/check-error-texts.ts'
+import { isPhone } from '../../foundation/is-mobile.ts'
 import { instanceNoteTexts } from '../service-detail/note-texts.tsx'
 import { answerReasonTexts, noCnameTexts } from './reason-texts.ts'
 import { dnsTexts } from './texts.tsx'
@@ -18,7 +19,7 @@ export function InstanceReasons({ explanation }: { explanation: DnsExplainRespon
     <Panel title={texts.instanceSelection} end={texts.returnedCounts(answered, out)}>
       <DataTable
         caption={texts.instanceSelection}
-        heads={[texts.instance, texts.inAnswer, texts.reason]}
+        heads={[texts.instance, texts.inAnswer, [texts.reason, 'narrow']]}
       >
         {rows.map((instance) => (
           <Row key={`${instance.host} ${instance.port} ${instance.cluster}`} {...instance} />
@@ -68,8 +69,10 @@ function Row(instance: ExplainedInstance) {
       <td class={`mono${address.length <= NOWRAP_LENGTH_MAX ? ' nowrap' : ''}`}>{address}</td>
       <td>
         <StatusBadge icon={icon} text={dnsTexts()[textKey]} />
+        {/* On phones the reason has no column of its own. */}
+        {isPhone.value && <div class="quiet">{describeReason(instance)}</div>}
       </td>
-      <td class="quiet">{describeReason(instance)}</td>
+      <td class="narrow quiet">{describeReason(instance)}</td>
     </tr>
   )
 }

@@ -92,7 +92,7 @@ export function InstanceTableRow(props: Props) {
         </td>
         <td class="nowrap">
           <StateLabel instance={instance} />{' '}
-          <small class="narrow faint">{texts.since(<Time at={sinceOf(instance)} />)}</small>
+          <small class="narrow faint since">{texts.since(<Time at={sinceOf(instance)} />)}</small>
           {/* The note below the row has the cause of an instance that should get traffic. */}
           {instance.state !== 'unhealthy' && <FailureNote failure={instance.failure} />}
         </td>

@@ -64,7 +64,7 @@ export function choiceDialog(options: ChoiceOptions): Promise<string | undefined
 
 /**
  * Shows a dialog until `work` has succeeded or failed, and then resolves to true. Resolves to false
- * as soon as the user cancels.
+ * as soon as the user cancels or navigates away, even before the dialog has appeared.
  */
 export function waitDialog(
   question: Question,
@@ -77,12 +77,16 @@ export function waitDialog(
       void choiceDialog({ ...question, choices: [], isWaiting: true }).then(() => resolve(false))
       shown = pending.value
     }, delayMs)
-    const end = (): void => {
+    const controller = new AbortController()
+    const end = (hasWorkEnded: boolean): void => {
+      controller.abort()
       clearTimeout(timer)
-      resolve(true)
+      resolve(hasWorkEnded)
       if (pending.value === shown) shown?.answer()
     }
-    work.then(end, end)
+    addEventListener('hashchange', () => end(false), { signal: controller.signal })
+    const onWorkEnded = (): void => end(true)
+    work.then(onWorkEnded, onWorkEnded)
   })
 }
 

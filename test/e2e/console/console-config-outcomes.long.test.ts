@@ -1,4 +1,4 @@
-import type { Locator, Page } from 'playwright-core'
+import type { Locator, Page, Route } from 'playwright-core'
 import { afterEach, describe, expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
 import { sharedServer } from '../../support/shared-server.ts'
@@ -9,11 +9,19 @@ import { auditLanguages } from './page-audit.ts'
 
 const browser = new TestBrowser()
 const NAMESPACE = '/nacos/v3/admin/core/namespace'
+const IMPORT_CHECK = '**/import/check?*'
 const BLUE = { tag: 'blue' }
 
 const toastOf = (page: Page): Locator => page.locator('.toast > span')
 const confirm = (page: Page, name: string | RegExp): Promise<void> =>
   button(page.getByRole('dialog').last(), name).press('Enter')
+
+/** Holds the next request for a URL pattern. The result's `route` resolves once it has been sent. */
+async function holdNext(page: Page, url: string): Promise<{ route: Promise<Route> }> {
+  const { promise, resolve } = Promise.withResolvers<Route>()
+  await page.route(url, resolve, { times: 1 })
+  return { route: promise }
+}
 
 describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromium)', () => {
   const site = sharedServer(() => ConfigSite.start(browser))
@@ -72,12 +80,12 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     expect(await auditLanguages(page, 'skip configs')).toEqual([])
     await confirm(page, 'Cancel')
 
-    await page.route('**/import/check?*', (route) => route.abort(), { times: 1 })
+    await page.route(IMPORT_CHECK, (route) => route.abort(), { times: 1 })
     await button(page, 'Import 1 config into checked').click()
-    await toastOf(page).getByText('Cannot reach the server.').waitFor()
+    await page.getByRole('dialog').getByText('Cannot reach the server.').waitFor()
     expect(await contentOf('tried', scope)).toBeUndefined()
 
-    await button(page, 'Import 1 config into checked').click()
+    await confirm(page, 'Retry')
     await confirm(page, 'Skip and continue')
     await page.getByText('Imported 1 config').waitFor()
     expect(await contentOf('tried', scope)).toBe('new')
@@ -95,6 +103,27 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     await site().publish('equal', 'new', source)
     await page.getByText('1 different, 1 identical').waitFor()
     await page.getByRole('row', { name: /moved.*has changed since the comparison/ }).waitFor()
+  })
+
+  test('an import writes nothing if the user leaves the namespace during its check', async () => {
+    const [left, entered] = [await createNamespace('left'), await createNamespace('entered')]
+    const page = await site().load('ann', '#/configs/import?namespace=left')
+    const firstCheck = page.waitForResponse(IMPORT_CHECK)
+    await uploadArchive(page, { 'G/stray': 'a' })
+    await firstCheck
+    const check = await holdNext(page, IMPORT_CHECK)
+    await button(page, 'Import 1 config into left').click()
+    const route = await check.route
+    await page.evaluate(`location.hash = '#/configs/import?namespace=entered'`)
+    await button(page, 'Import 1 config into entered').waitFor()
+    await route.continue()
+    // This import is checked after the abandoned one, so it also ends after that one would have.
+    await uploadArchive(page, { 'G/wanted': 'a' })
+    await page.getByRole('row', { name: 'wanted' }).waitFor()
+    await button(page, 'Import 1 config into entered').click()
+    await expect.poll(() => contentOf('wanted', entered)).toBe('a')
+    expect(await contentOf('stray', left)).toBeUndefined()
+    expect(await contentOf('stray', entered)).toBeUndefined()
   })
 
   test('the export of a namespace names the configs that it omits', async () => {

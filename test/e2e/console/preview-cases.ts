@@ -1,4 +1,5 @@
 import type { Page } from 'playwright-core'
+import { uploadArchive } from './config-site.ts'
 
 // One case for each place of the console that asks for a preview. console-previews.long.test.ts
 // runs them, and an architecture test checks that none is missing.
@@ -176,6 +177,16 @@ export const PREVIEW_CASES: Readonly<Record<string, PreviewCase>> = {
     source: 'config-list/delete-config.ts',
     route: '#/configs',
     open: press('More actions for app.yaml', 'Delete'),
+  },
+  'import configs': {
+    source: 'config-import/import-flow.tsx',
+    route: '#/configs/import',
+    async before(page) {
+      const firstCheck = page.waitForResponse('**/import/check?*')
+      await uploadArchive(page, { 'G/imported': 'a' })
+      await firstCheck
+    },
+    open: press('Import 1 config into public'),
   },
   'set the alias of a namespace': {
     source: 'namespaces/actions.ts',

@@ -5,6 +5,7 @@ import { useQuery } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { readOnlyReason, toastOnError } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
+import { requirePreview } from '../../components/guard.ts'
 import { PageHeader } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { ChangeMessageField } from '../config-detail/change-message.tsx'
@@ -24,7 +25,7 @@ import { confirmPlainText, confirmSkipping } from './questions.ts'
 import { ImportSteps, type StepSelection } from './steps.tsx'
 import { importTexts } from './texts.ts'
 import { useComparison, type Comparison } from './use-comparison.ts'
-import { useRejections } from './use-rejections.ts'
+import { useRejections, type Reasons } from './use-rejections.ts'
 
 const NONE: ReadonlyMap<string, string> = new Map()
 const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0, gray: new Set() }
@@ -171,8 +172,10 @@ function useCopying(
   const rejections = useRejections(source, all)
   const isRejected: Copying['isRejected'] = (key) => rejections.known.has(key)
   const copy = async (message: string): Promise<void> => {
+    const target = namespaceId.value
     // The write of a single config is its own check.
-    const rejected = openStep === undefined ? await rejections.check(selected) : NONE
+    const rejected =
+      openStep === undefined ? await requireCheck(() => rejections.check(selected), label) : NONE
     const valid = selected.filter(({ key }) => !rejected.has(key))
     if (valid.length === 0 || !(await confirmSkipping(rejected))) return
     if (!(await confirmPlainText(valid.filter(losesEncryption)))) return
@@ -180,7 +183,7 @@ function useCopying(
     const copies = valid.map(({ key, group, name, offer }) => {
       return { key, group, name, offer, compared: comparison.revisionsOf(key) }
     })
-    finish(await copyConfigs(namespaceId.value, source, copies, reason, labels.done))
+    finish(await copyConfigs(target, source, copies, reason, labels.done))
   }
   const to = namespaceName.value
   const count = selected.filter((step) => step === openStep || !isRejected(step.key)).length
@@ -204,6 +207,20 @@ function useCopying(
     return failed.get(key) ?? (rejection && texts.willBeRejected(rejection))
   }
   return { targets, problemOf, isRejected, successes, review }
+}
+
+/**
+ * Waits for the check before a copy. Rejects with a `CancelledError` if the user cancels or leaves
+ * the page. The check of a large archive can outlast the time limit of a preview, so Retry goes on
+ * waiting for the same check, and starts another only if that one has failed.
+ */
+function requireCheck(check: () => Promise<Reasons>, title: string): Promise<Reasons> {
+  let started: Promise<Reasons> | undefined
+  const forget = (error: unknown): never => {
+    started = undefined
+    throw error
+  }
+  return requirePreview(() => (started ??= check().catch(forget)), title)
 }
 
 /**
@@ -234,12 +251,13 @@ function reverseTargets(
   const { id, mayWrite } = other
   const { copying } = importTexts()
   const copy = async (message: string): Promise<void> => {
+    const read = namespaceReader(namespaceId.value)
+    const reason = message || copying.from(namespaceName.value)
     const isLosing = losesEncryption({ offer: step.local, local: step.offer })
     if (isLosing && !(await confirmPlainText([step]))) return
-    const reason = message || copying.from(namespaceName.value)
     const failed = await copyConfigs(
       id,
-      { read: namespaceReader(namespaceId.value) },
+      { read },
       [{ ...step, offer: step.local, compared: { source: target, target: source } }],
       reason,
       copying.done,

@@ -40,7 +40,8 @@ export function BulkDeleteDialog({
     )
     const failures = describeFailures(failed)
     if (done.length === 0) throw new Error(failures.join(' · '))
-    setConfigsSelected(done.map(configRowKey), false)
+    // The user may have gone on to select configs of the same names in another namespace.
+    if (namespaceId.value === nsId) setConfigsSelected(done.map(configRowKey), false)
     if (done.length === rows.length) toast(texts.removedMany(done.length))
     else toastFailure([texts.removedSome(done.length, rows.length), ...failures].join(' · '))
   }

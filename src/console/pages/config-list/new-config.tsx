@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { mayWriteConfigs } from '../../api/me.ts'
-import { goTo, linkTo, namespaceId } from '../../foundation/router.ts'
+import { deferredGoTo, linkTo, namespaceId } from '../../foundation/router.ts'
 import { readOnlyReason } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
 import { FormField, FormDialog, KEEP_OPEN, type FormValues } from '../../components/form-dialog.tsx'
@@ -35,13 +35,14 @@ function NewConfigDialog({ groups, onClose }: { groups: readonly string[]; onClo
   const [existing, setExisting] = useState<ConfigName>()
   const rules = { required: true, pattern: NAME_PATTERN, title: texts.nameRule }
   const openEditor = async ({ group = '', name = '' }: FormValues): Promise<unknown> => {
+    const navigate = deferredGoTo()
     const configId = { namespaceId: namespaceId.value, groupName: group, dataId: name }
     if ((await fetchConfig(configId)).about !== null) {
       setExisting({ group, name })
       return KEEP_OPEN
     }
     isEditorFocusRequested.value = true
-    return goTo(['configs', group, name])
+    return navigate(['configs', group, name])
   }
   return (
     <FormDialog

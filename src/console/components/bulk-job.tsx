@@ -25,13 +25,19 @@ export interface BulkResult<Item> {
   readonly error: string | undefined
 }
 
-/** Runs an operation on many items. The job continues after navigation and can be cancelled. */
+/**
+ * Runs an operation on many items. The job continues after navigation and can be cancelled from its
+ * progress bar. A modal dialog covers that bar, so a dialog has a button of its own that aborts
+ * `stop`. Either way, the requests that have been sent still finish.
+ */
 export async function runBulkJob<Item>(
   text: string,
   items: readonly Item[],
   work: (item: Item) => Promise<unknown>,
+  stop?: AbortSignal,
 ): Promise<BulkResult<Item>> {
   const queue = [...items]
+  stop?.addEventListener('abort', () => queue.splice(0))
   const done: Item[] = []
   let firstError: string | undefined
   const started = performance.now()

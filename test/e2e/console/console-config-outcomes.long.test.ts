@@ -126,6 +126,24 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     expect(await contentOf('stray', entered)).toBeUndefined()
   })
 
+  test('the deletion of several configs can be stopped from its dialog', async () => {
+    const scope = await createNamespace('stopped')
+    const names = ['a', 'b', 'c', 'd', 'e']
+    await Promise.all(names.map((name) => site().publish(name, 'kept', scope)))
+    const page = await site().load('ann', '#/configs?namespace=stopped')
+    await page.getByLabel('Select all listed configs').check()
+    await button(page, 'Delete…').click()
+    await page.getByLabel('Type 5 to confirm').fill('5')
+    const stopped = Promise.withResolvers<void>()
+    await page.route('**/cs/config?*', (route) => stopped.promise.then(() => route.continue()))
+    await confirm(page, 'Delete')
+    await button(page.getByRole('dialog'), 'Stop').click()
+    stopped.resolve()
+    await page.getByText(/3 of 5/).waitFor()
+    const contents = await Promise.all(names.map((name) => contentOf(name, scope)))
+    expect(contents.filter(Boolean)).toHaveLength(2)
+  })
+
   test('the export of a namespace names the configs that it omits', async () => {
     const scope = await createNamespace('exported')
     await site().publish('formal', 'a', scope)

@@ -3,6 +3,7 @@ import type { ConfigRow } from '../../../api/configs.ts'
 import { isClustered } from '../../api/me.ts'
 import { describeFailures } from '../../components/bulk-failures.ts'
 import { runBulkJob } from '../../components/bulk-job.tsx'
+import { Button } from '../../components/button.tsx'
 import { userErrorMessage } from '../../components/error-toast.ts'
 import { namespaceId } from '../../foundation/router.ts'
 import { toast, toastFailure } from '../../foundation/toast.tsx'
@@ -27,17 +28,28 @@ export function BulkDeleteDialog({
   const [typed, setTyped] = useState('')
   // The list behind the dialog is live, but the user confirms the configs as they were at first.
   const [rows] = useState(selected)
+  const [job, setJob] = useState<AbortController>()
+  const [endedCount, setEndedCount] = useState(0)
   // The rows count only this member's clients.
   const clients = isClustered.value ? undefined : rows.reduce((sum, row) => sum + row.clients, 0)
   const remove = async (): Promise<void> => {
     const nsId = namespaceId.value
     const failed = new Map<string, string>()
-    const { done } = await runBulkJob(texts.remove, rows, (row) =>
-      deleteRow(nsId, row).catch((error: unknown) => {
+    const removeOne = async (row: ConfigRow): Promise<void> => {
+      try {
+        await deleteRow(nsId, row)
+      } catch (error) {
         failed.set(configRowKey(row), userErrorMessage(error))
         throw error
-      }),
-    )
+      } finally {
+        setEndedCount((count) => count + 1)
+      }
+    }
+    const controller = new AbortController()
+    setJob(controller)
+    setEndedCount(0)
+    const { done } = await runBulkJob(texts.remove, rows, removeOne, controller.signal)
+    setJob(undefined)
     const failures = describeFailures(failed)
     if (done.length === 0) throw new Error(failures.join(' · '))
     // The user may have gone on to select configs of the same names in another namespace.
@@ -70,6 +82,14 @@ export function BulkDeleteDialog({
         value={typed}
         onInput={({ currentTarget }) => setTyped(currentTarget.value)}
       />
+      {job !== undefined && (
+        <div class="note preview-note">
+          <progress value={endedCount} max={rows.length} aria-label={texts.remove} />
+          <span class="end">
+            <Button variant="small" text={texts.stopRemoving} onClick={() => job.abort()} />
+          </span>
+        </div>
+      )}
     </FormDialog>
   )
 }

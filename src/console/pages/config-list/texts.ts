@@ -94,6 +94,7 @@ export const configsTexts = defineTexts(
     removeAll: 'Delete…',
     removeMany: (clients: number | undefined) =>
       `${describeImpact(clients, 'these configs')} You can restore them under “Deleted configs”.`,
+    stopRemoving: 'Stop',
     typeCount: (count: number) => `Type ${count} to confirm`,
     removedSome: (count: number, all: number) =>
       `Deleted ${number(count)} of ${plural(all, 'config', 'configs')}`,
@@ -169,6 +170,7 @@ export const configsTexts = defineTexts(
     removeAll: '删除…',
     removeMany: (clients) =>
       `${describeImpactInChinese(clients, '这些配置')}可在“已删除的配置”中逐个恢复。`,
+    stopRemoving: '停止',
     typeCount: (count) => `请输入 ${count} 以确认删除`,
     removedSome: (count, all) => `已删除 ${number(count)} / ${number(all)} 个配置`,
     removedMany: (count) => `已删除 ${number(count)} 个配置`,

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { PREVIEW_CASES } from '../e2e/console/preview-cases.ts'
+import { PAGE_PREVIEW_SOURCES, PREVIEW_CASES } from '../e2e/console/preview-cases.ts'
 
 const PAGES = join(import.meta.dirname, '../../src/console/pages')
 const SOURCES = globSync('**/*.{ts,tsx}', { cwd: PAGES }).map((path) => ({
@@ -18,7 +18,7 @@ test('each preview of the console has a case that makes it fail', () => {
     (text.match(SHOWS_PREVIEW) ?? []).map(() => path),
   )
   const listed = Object.values(PREVIEW_CASES).map(({ source }) => source)
-  expect(listed.toSorted()).toEqual(shown.toSorted())
+  expect([...listed, ...PAGE_PREVIEW_SOURCES].toSorted()).toEqual(shown.toSorted())
 })
 
 test('no page shows a preview without the shared components', () => {

@@ -144,6 +144,18 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     expect(contents.filter(Boolean)).toHaveLength(2)
   })
 
+  test('an import says that its check is pending or has failed, and repeats it', async () => {
+    const page = await site().load('ann', '#/configs/import')
+    const check = await holdNext(page, IMPORT_CHECK)
+    await uploadArchive(page, { 'G/blank': ' ' })
+    await page.getByText('Checking what this change would break').waitFor()
+    await (await check.route).abort()
+    const failure = page.getByRole('alert').filter({ hasText: 'Cairn could not work out' })
+    await button(failure, 'Retry').click()
+    await page.getByRole('row', { name: /blank.*will reject/ }).waitFor()
+    await page.locator('.preview-note').waitFor({ state: 'detached' })
+  })
+
   test('the export of a namespace names the configs that it omits', async () => {
     const scope = await createNamespace('exported')
     await site().publish('formal', 'a', scope)

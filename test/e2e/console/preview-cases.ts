@@ -75,6 +75,9 @@ function fillIn(buttons: readonly string[], fields: Readonly<Record<string, stri
   }
 }
 
+/** The files that show a preview outside a dialog. console-config-outcomes.long.test.ts tests them. */
+export const PAGE_PREVIEW_SOURCES: readonly string[] = ['config-import/import-flow.tsx']
+
 export const PREVIEW_CASES: Readonly<Record<string, PreviewCase>> = {
   'create a service': {
     source: 'service-list/create-service.tsx',

@@ -7,6 +7,7 @@ import { readOnlyReason, toastOnError } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
 import { requirePreview } from '../../components/guard.ts'
 import { PageHeader } from '../../components/page-header.tsx'
+import { PreviewFailure, PreviewPending } from '../../components/preview-notes.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
 import { ChangeMessageField } from '../config-detail/change-message.tsx'
 import { configsTexts } from '../config-list/texts.ts'
@@ -25,7 +26,7 @@ import { confirmPlainText, confirmSkipping } from './questions.ts'
 import { ImportSteps, type StepSelection } from './steps.tsx'
 import { importTexts } from './texts.ts'
 import { useComparison, type Comparison } from './use-comparison.ts'
-import { useRejections, type Reasons } from './use-rejections.ts'
+import { useRejections, type Reasons, type Rejections } from './use-rejections.ts'
 
 const NONE: ReadonlyMap<string, string> = new Map()
 const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0, gray: new Set() }
@@ -63,7 +64,7 @@ export function ImportFlow({ title, source, children }: Props) {
   )
   const openStep = plan.steps.find(({ key }) => key === configKey)
   const steps = { all: plan.steps, selected, openStep }
-  const { targets, problemOf, isRejected, successes, review } = useCopying(
+  const { targets, problemOf, isRejected, rejections, successes, review } = useCopying(
     source,
     steps,
     localQuery,
@@ -84,6 +85,7 @@ export function ImportFlow({ title, source, children }: Props) {
         </Actions>
       </ImportHeader>
       <Progress />
+      {mayWriteConfigs.value && <CheckNote {...rejections} />}
       <Warnings
         {...{ source, isTruncated }}
         hasGray={copied.some(({ key }) => plan.gray.has(key))}
@@ -117,6 +119,12 @@ export function ImportFlow({ title, source, children }: Props) {
   )
 }
 
+/** Says so while it is unknown which configs the namespace would reject. */
+function CheckNote({ isPending, failure, retry }: Rejections) {
+  if (failure !== undefined) return <PreviewFailure error={failure.error} retry={retry} />
+  return isPending ? <PreviewPending /> : null
+}
+
 interface WarningsProps {
   readonly source: ImportSource
   readonly isTruncated: boolean
@@ -147,6 +155,7 @@ interface Copying {
   /** Returns why a config was not copied, or why it cannot be. */
   readonly problemOf: (key: string) => string | undefined
   readonly isRejected: (key: string) => boolean
+  readonly rejections: Rejections
   /** Counts the copies that had no error. An open diff is loaded again after each. */
   readonly successes: number
   /** Records that the user is looking at a config's diff, which ends its error. */
@@ -206,7 +215,7 @@ function useCopying(
     const rejection = rejections.known.get(key)
     return failed.get(key) ?? (rejection && texts.willBeRejected(rejection))
   }
-  return { targets, problemOf, isRejected, successes, review }
+  return { targets, problemOf, isRejected, rejections, successes, review }
 }
 
 /**

@@ -11,6 +11,12 @@ export type Reasons = ReadonlyMap<string, string>
 export interface Rejections {
   /** The result of the latest checks. It is empty until the first has ended. */
   readonly known: Reasons
+  /** True while the page's own check of all steps waits for the server. */
+  readonly isPending: boolean
+  /** Set if that check has failed, so that `known` may lack some configs. */
+  readonly failure: { readonly error: unknown } | undefined
+  /** Repeats that check. */
+  readonly retry: () => void
   /** Checks these steps now. Rejects if the server cannot tell. */
   readonly check: (steps: readonly ImportStep[]) => Promise<Reasons>
 }
@@ -22,6 +28,9 @@ type Verdicts = Map<string, string | undefined>
 export function useRejections(source: ImportSource, all: readonly ImportStep[]): Rejections {
   const [verdicts] = useState<Verdicts>(() => new Map())
   const [known, setKnown] = useState<Reasons>(new Map())
+  const [isPending, setPending] = useState(false)
+  const [failure, setFailure] = useState<Rejections['failure']>()
+  const [retries, setRetries] = useState(0)
   const check = async (steps: readonly ImportStep[], signal?: AbortSignal): Promise<Reasons> => {
     const reasons = await (source.isArchive
       ? checkArchive(source, steps)
@@ -37,11 +46,34 @@ export function useRejections(source: ImportSource, all: readonly ImportStep[]):
   const subject = source.isArchive ? all.length > 0 : all
   useEffect(() => {
     const controller = new AbortController()
-    // The check is repeated before the copy, which then reports its failure.
-    if (all.length > 0) check(all, controller.signal).catch(() => undefined)
+    const end = (result: Rejections['failure']): void => {
+      if (controller.signal.aborted) return
+      setPending(false)
+      setFailure(result)
+    }
+    // Each poll of a source namespace repeats the check, which then usually needs no request.
+    setPending(source.isArchive ? all.length > 0 : lacksVerdicts(all, verdicts))
+    check(all, controller.signal).then(
+      () => end(undefined),
+      (error: unknown) => end({ error }),
+    )
     return () => controller.abort()
-  }, [subject, namespace.value?.isStrict])
-  return { known, check }
+  }, [subject, namespace.value?.isStrict, retries])
+  const retry = (): void => {
+    setFailure(undefined)
+    setRetries(retries + 1)
+  }
+  return { known, isPending, failure, retry, check }
+}
+
+function versionOf({ key, offer }: ImportStep): string {
+  return `${key} ${offer?.md5} ${offer?.type}`
+}
+
+/** Returns true if `checkSyntax` has to ask the server about one of these steps. */
+function lacksVerdicts(steps: readonly ImportStep[], verdicts: Verdicts): boolean {
+  if (namespace.value?.isStrict !== true) return false
+  return steps.some((step) => step.offer !== undefined && !verdicts.has(versionOf(step)))
 }
 
 async function checkArchive(source: ImportSource, steps: readonly ImportStep[]): Promise<Reasons> {
@@ -68,9 +100,10 @@ async function checkSyntax(
 ): Promise<Reasons> {
   const reasons = new Map<string, string>()
   if (namespace.value?.isStrict !== true) return reasons
-  for (const { key, name, offer } of steps) {
+  for (const step of steps) {
+    const { key, name, offer } = step
     if (offer === undefined || signal?.aborted === true) continue
-    const version = `${key} ${offer.md5} ${offer.type}`
+    const version = versionOf(step)
     if (!verdicts.has(version)) {
       const { published } = await source.read(offer)
       verdicts.set(version, published === null ? undefined : await findRejection(name, published))

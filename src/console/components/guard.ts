@@ -11,7 +11,7 @@
  * The console only words what the server reports, and never decides what is a risk.
  */
 import type { GuardJson } from '../../api/risks.ts'
-import { ApiRequestError } from '../api/client.ts'
+import { ApiRequestError, isSignedOut } from '../api/client.ts'
 import type { Params } from '../api/routes.ts'
 import { accept, NOTHING_ACCEPTED, toGuardParams, type Acceptance } from './acceptance.ts'
 import { runBulkJob, type BulkResult } from './bulk-job.tsx'
@@ -104,8 +104,12 @@ export function ifRisky(confirmText: string): (report?: GuardJson) => Question |
 async function awaitPreview<Report>(ask: AskPreview<Report>): Promise<Preview<Report>> {
   const { checkingTitle: title, checking: text } = riskTexts()
   const request = fetchPreview(ask)
-  if (await waitDialog({ title, text }, request, PREVIEW_WAIT_DELAY_MS)) return request
-  throw new CancelledError()
+  if (!(await waitDialog({ title, text }, request, PREVIEW_WAIT_DELAY_MS)))
+    throw new CancelledError()
+  const preview = await request
+  // A question about the failure would cover the sign-in dialog, so the action ends instead.
+  if (preview.outcome === 'failed' && isSignedOut.peek()) throw preview.error
+  return preview
 }
 
 async function confirmReport(report: GuardJson, question?: Question): Promise<GuardJson> {

@@ -30,8 +30,11 @@ export interface FormPreview {
 /** A preview fails after this time, so that a stuck request cannot hold up an urgent change. */
 const TIMEOUT_MS = 20_000
 
-/** The change is invalid, the user may not make it, or it conflicts with the current state. */
-const REJECTING_STATUSES: ReadonlySet<number> = new Set([400, 401, 403, 409])
+/**
+ * The change is invalid, the user may not make it, or it conflicts with the current state. A 401
+ * says nothing about the change, and the user can try again after signing in.
+ */
+const REJECTING_STATUSES: ReadonlySet<number> = new Set([400, 403, 409])
 
 /** Requests a preview. Never rejects. */
 export async function fetchPreview<Report>(ask: AskPreview<Report>): Promise<Preview<Report>> {

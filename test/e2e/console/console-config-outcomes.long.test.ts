@@ -16,6 +16,17 @@ const toastOf = (page: Page): Locator => page.locator('.toast > span')
 const confirm = (page: Page, name: string | RegExp): Promise<void> =>
   button(page.getByRole('dialog').last(), name).press('Enter')
 
+const END_SESSION = `fetch('login', { method: 'DELETE', headers: { 'cairn-session':
+  JSON.parse(Object.values(localStorage).find((text) => text.includes('"secret"'))).secret } })`
+
+async function signInAgain(page: Page): Promise<void> {
+  const dialog = page.getByRole('dialog', { name: 'Your session has ended' })
+  await dialog.locator('#name').fill('ann')
+  await dialog.locator('#password').fill(PASSWORD)
+  await dialog.locator('#password').press('Enter')
+  await dialog.waitFor({ state: 'detached' })
+}
+
 /** Holds the next request for a URL pattern. The result's `route` resolves once it has been sent. */
 async function holdNext(page: Page, url: string): Promise<{ route: Promise<Route> }> {
   const { promise, resolve } = Promise.withResolvers<Route>()
@@ -156,6 +167,21 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     await page.locator('.preview-note').waitFor({ state: 'detached' })
   })
 
+  test('a form whose preview finds the session ended offers Retry after the sign-in', async () => {
+    const instance = { serviceName: 'web', ip: '127.0.0.71', port: '80' }
+    await site().call('POST /nacos/v1/ns/instance', instance)
+    const page = await site().load('ann', '#/hosts/127.0.0.71')
+    const preview = await holdNext(page, '**/host/impact')
+    await button(page, 'Drain host').click()
+    const route = await preview.route
+    await page.evaluate(END_SESSION)
+    await route.continue()
+    await signInAgain(page)
+    const form = page.locator('dialog[data-name=drain-host]')
+    await button(form, 'Retry').click()
+    await expect.poll(() => button(form, 'Drain host').isEnabled()).toBe(true)
+  })
+
   test('the export of a namespace names the configs that it omits', async () => {
     const scope = await createNamespace('exported')
     await site().publish('formal', 'a', scope)
@@ -286,21 +312,15 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     await button(page, 'Review 1 change').click()
     await page.getByLabel('Change note').fill('my reason')
     // The session ends while the request is on its way.
-    const endSession = `fetch('login', { method: 'DELETE', headers: { 'cairn-session':
-      JSON.parse(Object.values(localStorage).find((text) => text.includes('"secret"'))).secret } })`
     await page.route(
       '**/cs/config',
-      (route) => page.evaluate(endSession).then(() => route.continue()),
+      (route) => page.evaluate(END_SESSION).then(() => route.continue()),
       { times: 1 },
     )
     await button(page, 'Publish').click()
     expect(await toastOf(page).innerText()).toMatch(/^Not saved, because your session had ended/)
     expect(await contentOf('expiring')).toBe('old')
-    const signIn = page.getByRole('dialog', { name: 'Your session has ended' })
-    await signIn.locator('#name').fill('ann')
-    await signIn.locator('#password').fill(PASSWORD)
-    await signIn.locator('#password').press('Enter')
-    await signIn.waitFor({ state: 'detached' })
+    await signInAgain(page)
     await publishFromReview(page, 2)
     expect((await site().read('expiring')).published).toMatchObject({
       content: 'typed',

@@ -182,6 +182,21 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
     await expect.poll(() => button(form, 'Drain host').isEnabled()).toBe(true)
   })
 
+  test('a comparison whose source fails says so, and no longer counts identical configs', async () => {
+    for (const id of ['failing', 'twin']) await site().publish('same', 'a', await createNamespace(id))
+    const page = await site().load('ann', '#/configs/compare?namespace=twin&from=failing')
+    const summary = page.getByText('1 identical')
+    await summary.waitFor()
+    await page.route('**/v1/configs?namespaceId=failing', (route) =>
+      route.fulfill({ status: 503, json: { message: 'too busy' } }),
+    )
+    await page.getByRole('alert').getByText('too busy').waitFor()
+    expect(await summary.count()).toBe(0)
+    await page.unrouteAll()
+    await button(page, 'Retry').click()
+    await summary.waitFor()
+  })
+
   test('the export of a namespace names the configs that it omits', async () => {
     const scope = await createNamespace('exported')
     await site().publish('formal', 'a', scope)

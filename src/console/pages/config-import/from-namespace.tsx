@@ -102,6 +102,7 @@ function NamespaceComparison({ from: { id, mayWriteConfigs }, names }: Compariso
       <ImportFlow
         title={names === undefined ? texts.compare : texts.cloneFrom(name)}
         source={source}
+        sourceQuery={sourceQuery}
       >
         {choice}
       </ImportFlow>

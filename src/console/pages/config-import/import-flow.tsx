@@ -1,7 +1,7 @@
 import type { ComponentChildren, ComponentProps } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { mayWriteConfigs, namespaceName } from '../../api/me.ts'
-import { useQuery } from '../../api/use-query.ts'
+import { useQuery, type QueryState } from '../../api/use-query.ts'
 import { currentRoute, linkTo, namespaceId, updateRouteQuery } from '../../foundation/router.ts'
 import { readOnlyReason, toastOnError } from '../../components/error-toast.ts'
 import { Button } from '../../components/button.tsx'
@@ -34,6 +34,8 @@ const EMPTY_PLAN: ConfigImportPlan = { steps: [], same: 0, gray: new Set() }
 interface Props {
   readonly title: string
   readonly source: ImportSource
+  /** The request that keeps `source` up to date. An archive has none. */
+  readonly sourceQuery?: Pick<QueryState<unknown>, 'value' | 'refusal' | 'refetch'>
   /** The control for choosing another source. */
   readonly children: ComponentChildren
 }
@@ -47,7 +49,7 @@ function useLocalConfigs() {
 }
 
 /** Previews which configs would be added to or replaced in this namespace, then copies them. */
-export function ImportFlow({ title, source, children }: Props) {
+export function ImportFlow({ title, source, sourceQuery, children }: Props) {
   const texts = importTexts()
   const localQuery = useLocalConfigs()
   const { count = 0, configs } = localQuery.value ?? {}
@@ -71,19 +73,22 @@ export function ImportFlow({ title, source, children }: Props) {
   )
   const copied = selected.filter(({ key }) => !isRejected(key))
   const replaced = copied.filter((step) => step.local !== undefined).length
+  // After a failed request, the lists are old, and configs may no longer be identical.
+  const isCurrent = configs !== undefined && (localQuery.refusal ?? sourceQuery?.refusal) === undefined
   const isTruncated = source.isCut || count > (configs?.length ?? 0)
   return (
     <>
       <ImportHeader
         title={configKey?.split('/')[1] ?? title}
         note={
-          configKey === null ? configs && texts.summary(countsOf(plan.steps), plan.same) : title
+          configKey === null ? isCurrent && texts.summary(countsOf(plan.steps), plan.same) : title
         }
       >
         <Actions note={configKey === null ? texts.replaces(replaced) : ''} targets={targets}>
           {configKey === null && <ReverseLink {...source} />}
         </Actions>
       </ImportHeader>
+      {sourceQuery && <QueryResult query={sourceQuery}>{() => null}</QueryResult>}
       <Progress />
       {mayWriteConfigs.value && <CheckNote {...rejections} />}
       <Warnings

@@ -24,7 +24,7 @@ interface Props {
   /** Set if saving deletes or overwrites something. */
   readonly isDestructive?: boolean
   /** The result of `useFormPreview`. The form shows it, and cannot be submitted before it has. */
-  readonly preview?: FormPreview
+  readonly preview?: FormPreview | undefined
   readonly save: (values: FormValues) => Promise<unknown>
   /** Called after the dialog closes, so that the parent can unmount it. */
   readonly onClose: () => void

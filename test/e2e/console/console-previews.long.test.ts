@@ -132,6 +132,21 @@ describe.skipIf(!HAS_CHROMIUM)('requests without an answer (skipped without Chro
     })
   })
 
+  test('enabling authentication does not name its effect from an old response', () =>
+    browser.visit(`${site().url}/#/people`, async (page) => {
+      await button(page, 'Enable authentication…').click()
+      const dialog = page.getByRole('dialog')
+      const effect = dialog.getByText(/anonymous access/)
+      await effect.waitFor()
+      await page.route('**/v1/access', (route) => route.abort())
+      await dialog.getByText(FAILED).waitFor()
+      expect(await effect.count()).toBe(0)
+      expect(await choicesOf(page)).toEqual(['Cancel', UNCHECKED])
+      await page.unrouteAll()
+      await button(dialog, 'Retry').dispatchEvent('click')
+      await effect.waitFor()
+    }))
+
   test.for(['create a service', 'import records'])(
     '%s: neither Cancel nor Escape closes the form while it saves',
     (name) => {

@@ -5,13 +5,14 @@ import type {
   AccessRecordJson,
   User,
 } from '../../../api/administration.ts'
-import { callRoute } from '../../api/client.ts'
+import { callRoute, type ApiRequestError } from '../../api/client.ts'
 import { loadMe, me, namespaceLabel, signIn, wantsSignIn } from '../../api/me.ts'
 import { toast } from '../../foundation/toast.tsx'
 import { Button } from '../../components/button.tsx'
 import { FormDialog, type FormValues } from '../../components/form-dialog.tsx'
 import { namespaceOptions } from '../../components/select.tsx'
 import { Panel } from '../../components/panel.tsx'
+import type { FormPreview } from '../../components/preview.ts'
 import { NewPasswordFields } from '../sign-in/password-fields.tsx'
 import { ADMIN_ROLE_NAME, createUser } from './actions.ts'
 import { extendedBuiltInRoles } from './role-fields.tsx'
@@ -22,13 +23,15 @@ import { recentAccesses, AccessRecordList } from './access-log.tsx'
 
 interface Props {
   readonly access: AccessResponse
+  /** Set if the latest request has failed, so that `access` is out of date. */
+  readonly refusal: ApiRequestError | undefined
   readonly users: readonly User[]
   readonly roles: readonly RoleJson[]
   readonly refetch: () => void
 }
 
 /** Shows where authentication is required and lets an administrator change it. */
-export function AccessPanel({ access, users, roles, refetch }: Props) {
+export function AccessPanel({ access, refusal, users, roles, refetch }: Props) {
   const texts = accessTexts()
   const [open, setOpen] = useState<'close' | 'open'>()
   const { open: isOpen, closedNamespaces, anonymousRoles } = access
@@ -71,6 +74,7 @@ export function AccessPanel({ access, users, roles, refetch }: Props) {
       {open !== undefined && (
         <AuthModeDialog
           access={access}
+          refusal={refusal}
           users={users}
           what={open}
           refetch={refetch}
@@ -105,7 +109,7 @@ interface ChangeProps extends Omit<Props, 'roles'> {
  * A dialog that enables or disables authentication and previews the effect for the chosen scope.
  * If no administrator could sign in afterwards, it creates one and signs in as that user.
  */
-function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) {
+function AuthModeDialog({ access, refusal, users, what, refetch, onClose }: ChangeProps) {
   const texts = accessTexts()
   const [scope, setScope] = useState('')
   const isEnabling = what === 'close'
@@ -129,12 +133,18 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
     if (me.value?.isAdmin === true) refetch()
     else wantsSignIn.value = true
   }
+  // An old response cannot tell which clients rely on anonymous access now.
+  const failedPreview: FormPreview | undefined =
+    isEnabling && refusal !== undefined
+      ? { preview: { outcome: 'failed', error: refusal }, report: {}, retry: refetch }
+      : undefined
   return (
     <FormDialog
       name="authentication"
       isDestructive={!isEnabling}
       title={isEnabling ? texts.enableTitle : texts.disableTitle}
       confirmText={isEnabling ? texts.confirmEnable : texts.confirmDisable}
+      preview={failedPreview}
       save={save}
       onClose={onClose}
     >
@@ -147,7 +157,7 @@ function AuthModeDialog({ access, users, what, refetch, onClose }: ChangeProps) 
       </label>
       <div class="effect">
         {isEnabling ? (
-          <LockoutPreview access={access} scope={scope} />
+          failedPreview === undefined && <LockoutPreview access={access} scope={scope} />
         ) : (
           <p>
             {scope === ''

@@ -73,6 +73,7 @@ function UsersOverview() {
             users.value !== undefined && (
               <AccessPanel
                 access={now}
+                refusal={access.refusal}
                 users={accounts}
                 roles={roles.value ?? []}
                 refetch={refetch}

@@ -39,6 +39,11 @@ const WAIT_DELAY_MS = 300
 
 const pending = signal<PendingChoice | undefined>(undefined)
 
+/** Returns true while a question, or a wait that the user can cancel, is open. */
+export function isAsking(): boolean {
+  return pending.value !== undefined
+}
+
 /** Asks the user to confirm an action that cannot be undone. Resolves to true if confirmed. */
 export async function confirmDialog({
   confirmText,

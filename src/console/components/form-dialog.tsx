@@ -1,11 +1,13 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { userErrorMessage } from './error-toast.ts'
+import { CancelledError, userErrorMessage } from './error-toast.ts'
 import { shellTexts } from '../foundation/texts.ts'
+import { toastFailure } from '../foundation/toast.tsx'
 import { Button } from './button.tsx'
+import { isAsking } from './confirm-dialog.tsx'
 import { Modal } from './modal.tsx'
 import { PreviewNotes } from './preview-notes.tsx'
-import type { FormPreview } from './preview.ts'
+import { ANSWER_TIMEOUT_MS, type FormPreview } from './preview.ts'
 import { riskTexts } from './risk-texts.ts'
 
 /** The values of a submitted form, by field name. */
@@ -33,7 +35,8 @@ interface Props {
 
 /**
  * A modal form. If saving fails, the dialog stays open and shows the error. It cannot be cancelled
- * while it saves, because closing it would not take back a request that has been sent.
+ * while it saves, because closing it would not take back a request that has been sent. If the
+ * server does not answer in time, the user may close it, and a later failure appears as a toast.
  */
 export function FormDialog(props: Props) {
   const { name, title, isReady = true, isDestructive, preview, save, onClose, children } = props
@@ -52,14 +55,18 @@ export function FormDialog(props: Props) {
       if ((await save(readFormValues(form))) === KEEP_OPEN) setBusy(false)
       else setSaved(true)
     } catch (error) {
-      setErrorText(userErrorMessage(error))
+      if (form.isConnected) setErrorText(userErrorMessage(error))
+      else if (!(error instanceof CancelledError)) toastFailure(userErrorMessage(error))
       setBusy(false)
     }
   }
   useLayoutEffect(() => {
     if (isSaved) dialog.current?.close()
   }, [isSaved])
-  const isLocked = isBusy && !isSaved
+  const isSaving = isBusy && !isSaved
+  // The time that the user takes to answer a question is not the server's.
+  const isOverdue = useOverdue(isSaving && !isAsking())
+  const isLocked = isSaving && !isOverdue
   return (
     <Modal dialogRef={dialog} name={name} labelledBy={id} isLocked={isLocked} onClose={onClose}>
       <form
@@ -76,9 +83,14 @@ export function FormDialog(props: Props) {
             {errorText}
           </p>
         )}
+        {isOverdue && (
+          <p class="note warn save-error" role="alert" ref={scrollIntoView}>
+            {shellTexts().outcomeUnknown}
+          </p>
+        )}
         <div class="actions">
           <Button
-            text={shellTexts().cancel}
+            text={isOverdue ? shellTexts().closeAnyway : shellTexts().cancel}
             disabledReason={isLocked ? shellTexts().alreadySent : undefined}
             onClick={() => dialog.current?.close()}
           />
@@ -93,6 +105,20 @@ export function FormDialog(props: Props) {
       </form>
     </Modal>
   )
+}
+
+/** Returns true once `isWaiting` has been true for as long as a preview may take. */
+function useOverdue(isWaiting: boolean): boolean {
+  const [isOverdue, setOverdue] = useState(false)
+  useLayoutEffect(() => {
+    if (!isWaiting) return undefined
+    const timer = setTimeout(() => setOverdue(true), ANSWER_TIMEOUT_MS)
+    return () => {
+      clearTimeout(timer)
+      setOverdue(false)
+    }
+  }, [isWaiting])
+  return isWaiting && isOverdue
 }
 
 /** The end of a long dialog may be out of view when the user submits with Enter. */

@@ -28,7 +28,7 @@ export interface FormPreview {
 }
 
 /** A preview fails after this time, so that a stuck request cannot hold up an urgent change. */
-const TIMEOUT_MS = 20_000
+export const ANSWER_TIMEOUT_MS = 20_000
 
 /**
  * The change is invalid, the user may not make it, or it conflicts with the current state. A 401
@@ -40,7 +40,7 @@ const REJECTING_STATUSES: ReadonlySet<number> = new Set([400, 403, 409])
 export async function fetchPreview<Report>(ask: AskPreview<Report>): Promise<Preview<Report>> {
   let timer: ReturnType<typeof setTimeout> | undefined
   const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(riskTexts().noAnswer)), TIMEOUT_MS)
+    timer = setTimeout(() => reject(new Error(riskTexts().noAnswer)), ANSWER_TIMEOUT_MS)
   })
   try {
     return { outcome: 'answered', report: await Promise.race([ask(), timeout]) }

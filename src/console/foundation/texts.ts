@@ -55,6 +55,9 @@ export const shellTexts = defineTexts(
     undo: 'Undo',
     cancel: 'Cancel',
     alreadySent: 'The request has been sent, and can no longer be cancelled.',
+    outcomeUnknown:
+      'The server has not finished yet, so the outcome is unknown. You can close this dialog, but the change may still be made.',
+    closeAnyway: 'Close anyway',
     done: 'Done',
     copyNow: 'Copy it now. It will not be shown again.',
     actionFailed: 'Request failed:',
@@ -138,6 +141,8 @@ export const shellTexts = defineTexts(
     undo: '撤销',
     cancel: '取消',
     alreadySent: '请求已发出，无法再取消。',
+    outcomeUnknown: '服务器尚未处理完毕，结果未知。可以关闭此对话框，但变更仍可能生效。',
+    closeAnyway: '仍然关闭',
     done: '完成',
     copyNow: '请立即复制，之后不再显示。',
     actionFailed: '操作失败：',

@@ -147,6 +147,24 @@ describe.skipIf(!HAS_CHROMIUM)('requests without an answer (skipped without Chro
       await effect.waitFor()
     }))
 
+  test('a form whose write hangs can be closed after 20 s, and a late failure is reported', () =>
+    browser.visit(`${site().url}/#/hosts/127.0.0.11`, async (page) => {
+      await page.clock.install()
+      const nextWrite = await hold(page, isWrite)
+      await button(page, 'Drain host').click()
+      const form = page.getByRole('dialog')
+      await button(form, 'Drain host').click()
+      const write = await nextWrite()
+      expect(await button(form, 'Cancel').isDisabled()).toBe(true)
+      await page.clock.fastForward(20_000)
+      await form.getByText('the outcome is unknown').waitFor()
+      expect(await choicesOf(page)).toEqual(['Close anyway'])
+      await page.keyboard.press('Escape')
+      await page.locator('dialog[data-name]').waitFor({ state: 'detached' })
+      await write.fulfill({ status: 503, json: { message: 'too busy' } })
+      await page.locator('.toast').getByText('too busy').waitFor()
+    }))
+
   test.for(['create a service', 'import records'])(
     '%s: neither Cancel nor Escape closes the form while it saves',
     (name) => {

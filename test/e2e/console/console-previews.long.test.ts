@@ -165,6 +165,16 @@ describe.skipIf(!HAS_CHROMIUM)('requests without an answer (skipped without Chro
       await page.locator('.toast').getByText('too busy').waitFor()
     }))
 
+  test('the failed preview of unsaved weights can be repeated', () =>
+    browser.visit(`${site().url}/#/services/DEFAULT_GROUP/web`, async (page) => {
+      await page.route('**/service/routing?*', (route) => route.abort())
+      await page.getByLabel('Weight of 127.0.0.11:80').first().fill('3')
+      await page.getByText(FAILED).waitFor()
+      await page.unrouteAll()
+      await button(page, 'Retry').click()
+      await page.getByText(FAILED).waitFor({ state: 'detached' })
+    }))
+
   test.for(['create a service', 'import records'])(
     '%s: neither Cancel nor Escape closes the form while it saves',
     (name) => {

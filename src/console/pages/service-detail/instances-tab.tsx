@@ -3,6 +3,7 @@ import type { InstanceJson, ServiceResponse } from '../../../api/services.ts'
 import type { ApiRequestError } from '../../api/client.ts'
 import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
+import { shellTexts } from '../../foundation/texts.ts'
 import { Button } from '../../components/button.tsx'
 import { cliCommand } from '../../components/cli-command.ts'
 import { Copyable } from '../../components/copyable.tsx'
@@ -179,11 +180,12 @@ interface BarProps {
   readonly refusal: ApiRequestError | undefined
   /** True while the shares do not reflect the edited weights yet. */
   readonly isPending: boolean
+  readonly retry: () => void
   readonly save: () => Promise<void>
   readonly discard: () => void
 }
 
-function UnsavedWeightsBar({ hasInvalid, refusal, isPending, save, discard }: BarProps) {
+function UnsavedWeightsBar({ hasInvalid, refusal, isPending, retry, save, discard }: BarProps) {
   const texts = serviceTexts()
   const obstacle = hasInvalid ? texts.correctWeights : undefined
   const failure = refusal && `${riskTexts().failed} ${userErrorMessage(refusal)}`
@@ -191,6 +193,7 @@ function UnsavedWeightsBar({ hasInvalid, refusal, isPending, save, discard }: Ba
     <div class="foot">
       <span>{obstacle ?? failure ?? (isPending ? riskTexts().checking : texts.preview)}</span>
       <span class="actions end">
+        {refusal && <Button variant="small" text={shellTexts().retry} ignoresSecondClick onClick={retry} />}
         <Button variant="small" text={texts.discard} onClick={discard} />
         <Button
           variant="small main"

@@ -74,7 +74,7 @@ export function useSharePreview(
       }),
     [instances, draft],
   )
-  const { value, refusal, isEarlier } = useQuery(
+  const { value, refusal, isEarlier, refetch } = useQuery(
     edits.length === 0 ? undefined : 'GET /service/routing',
     { ...serviceId, instances: JSON.stringify(edits) },
     affectsService(serviceId),
@@ -89,6 +89,7 @@ export function useSharePreview(
     shareOf: (instance: InstanceJson): number =>
       shares.get(instanceRowKey(instance)) ?? instance.share,
     refusal: edits.length === 0 ? undefined : refusal,
+    retry: refetch,
     isPending: edits.length > 0 && (value === undefined || isEarlier),
   }
 }

@@ -5,7 +5,7 @@ import { mayWriteServices } from '../../api/me.ts'
 import { useQuery } from '../../api/use-query.ts'
 import { lazyPage } from '../../components/lazy-page.tsx'
 import { linkTo, namespaceId } from '../../foundation/router.ts'
-import { shellTexts } from '../../foundation/texts.ts'
+import { readOnlyReason } from '../../components/error-toast.ts'
 import { Copyable } from '../../components/copyable.tsx'
 import { PageHeader, Breadcrumbs } from '../../components/page-header.tsx'
 import { QueryResult } from '../../components/query-result.tsx'
@@ -100,7 +100,7 @@ function ServiceView({ serviceId, tab }: { serviceId: ServiceIdParams; tab: Tab 
         {() =>
           service && (
             <>
-              {!mayWriteServices.value && <p class="note above">{shellTexts().readOnly}</p>}
+              {!mayWriteServices.value && <p class="note above">{readOnlyReason(false)}</p>}
               <Body
                 serviceId={serviceId}
                 service={service}

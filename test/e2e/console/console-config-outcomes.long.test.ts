@@ -183,7 +183,8 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
   })
 
   test('a comparison whose source fails says so, and no longer counts identical configs', async () => {
-    for (const id of ['failing', 'twin']) await site().publish('same', 'a', await createNamespace(id))
+    for (const id of ['failing', 'twin'])
+      await site().publish('same', 'a', await createNamespace(id))
     const page = await site().load('ann', '#/configs/compare?namespace=twin&from=failing')
     const summary = page.getByText('1 identical')
     await summary.waitFor()
@@ -317,6 +318,12 @@ describe.skipIf(!HAS_CHROMIUM)('what config pages report (skipped without Chromi
   test('an administrator is told that a namespace is gone, not that it is read-only', async () => {
     const page = await site().load('ann', '#/configs/G/any?namespace=deleted')
     await page.getByText('The namespace deleted does not exist.').waitFor()
+    expect(await page.getByText('read-only').count()).toBe(0)
+
+    const instance = { namespaceId: 'deleted', serviceName: 'orphan', ip: '127.0.0.72', port: '80' }
+    await site().call('POST /nacos/v1/ns/instance', instance)
+    await site().load('ann', '#/services/DEFAULT_GROUP/orphan?namespace=deleted')
+    await page.getByRole('row', { name: '127.0.0.72:80' }).waitFor()
     expect(await page.getByText('read-only').count()).toBe(0)
   })
 

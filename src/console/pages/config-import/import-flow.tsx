@@ -74,7 +74,8 @@ export function ImportFlow({ title, source, sourceQuery, children }: Props) {
   const copied = selected.filter(({ key }) => !isRejected(key))
   const replaced = copied.filter((step) => step.local !== undefined).length
   // After a failed request, the lists are old, and configs may no longer be identical.
-  const isCurrent = configs !== undefined && (localQuery.refusal ?? sourceQuery?.refusal) === undefined
+  const isCurrent =
+    configs !== undefined && (localQuery.refusal ?? sourceQuery?.refusal) === undefined
   const isTruncated = source.isCut || count > (configs?.length ?? 0)
   return (
     <>

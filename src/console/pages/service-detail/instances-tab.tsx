@@ -193,7 +193,9 @@ function UnsavedWeightsBar({ hasInvalid, refusal, isPending, retry, save, discar
     <div class="foot">
       <span>{obstacle ?? failure ?? (isPending ? riskTexts().checking : texts.preview)}</span>
       <span class="actions end">
-        {refusal && <Button variant="small" text={shellTexts().retry} ignoresSecondClick onClick={retry} />}
+        {refusal && (
+          <Button variant="small" text={shellTexts().retry} ignoresSecondClick onClick={retry} />
+        )}
         <Button variant="small" text={texts.discard} onClick={discard} />
         <Button
           variant="small main"

@@ -66,16 +66,12 @@ export function ImportFlow({ title, source, sourceQuery, children }: Props) {
   )
   const openStep = plan.steps.find(({ key }) => key === configKey)
   const steps = { all: plan.steps, selected, openStep }
-  const { targets, problemOf, isRejected, rejections, successes, review } = useCopying(
-    source,
-    steps,
-    localQuery,
-  )
+  const copying = useCopying(source, steps, localQuery)
+  const { targets, problemOf, isRejected, rejections, successes, review } = copying
   const copied = selected.filter(({ key }) => !isRejected(key))
   const replaced = copied.filter((step) => step.local !== undefined).length
   // After a failed request, the lists are old, and configs may no longer be identical.
-  const isCurrent =
-    configs !== undefined && (localQuery.refusal ?? sourceQuery?.refusal) === undefined
+  const isCurrent = configs !== undefined && !localQuery.refusal && !sourceQuery?.refusal
   const isTruncated = source.isCut || count > (configs?.length ?? 0)
   return (
     <>

@@ -82,15 +82,21 @@ export function BulkDeleteDialog({
         value={typed}
         onInput={({ currentTarget }) => setTyped(currentTarget.value)}
       />
-      {job !== undefined && (
-        <div class="note preview-note">
-          <progress value={endedCount} max={rows.length} aria-label={texts.remove} />
-          <span class="end">
-            <Button variant="small" text={texts.stopRemoving} onClick={() => job.abort()} />
-          </span>
-        </div>
-      )}
+      {job && <Progress value={endedCount} max={rows.length} stop={() => job.abort()} />}
     </FormDialog>
+  )
+}
+
+/** Stands in for the job's own progress bar, which the dialog covers. */
+function Progress({ value, max, stop }: { value: number; max: number; stop: () => void }) {
+  const texts = configsTexts()
+  return (
+    <div class="note preview-note">
+      <progress value={value} max={max} aria-label={texts.remove} />
+      <span class="end">
+        <Button variant="small" text={texts.stopRemoving} onClick={stop} />
+      </span>
+    </div>
   )
 }
 

@@ -56,7 +56,8 @@ export const shellTexts = defineTexts(
     cancel: 'Cancel',
     alreadySent: 'The request has been sent, and can no longer be cancelled.',
     outcomeUnknown:
-      'The server has not finished yet, so the outcome is unknown. You can close this dialog, but the change may still be made.',
+      'The server has not finished yet, so the outcome is unknown. ' +
+      'You can close this dialog, but the change may still be made.',
     closeAnyway: 'Close anyway',
     done: 'Done',
     copyNow: 'Copy it now. It will not be shown again.',

@@ -37,7 +37,8 @@ const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true })
 
 function isPreview(request: Request): boolean {
-  return /\/impact\b|\/import\/check\b|dryRun=true|\/config\/clients\?|\/service\/routing\?.*metadata=/.test(
+  if (request.url().includes('/import/check?')) return true
+  return /\/impact\b|dryRun=true|\/config\/clients\?|\/service\/routing\?.*metadata=/.test(
     `${request.url()} ${request.postData()}`,
   )
 }

@@ -75,7 +75,7 @@ function fillIn(buttons: readonly string[], fields: Readonly<Record<string, stri
   }
 }
 
-/** The files that show a preview outside a dialog. console-config-outcomes.long.test.ts tests them. */
+/** The previews outside a dialog. console-config-outcomes.long.test.ts tests them. */
 export const PAGE_PREVIEW_SOURCES: readonly string[] = ['config-import/import-flow.tsx']
 
 export const PREVIEW_CASES: Readonly<Record<string, PreviewCase>> = {

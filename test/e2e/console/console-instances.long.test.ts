@@ -99,6 +99,8 @@ describe.skipIf(!HAS_CHROMIUM)('instances in the console (skipped without Chromi
     const api = new NacosApi(server().url)
     for (const last of [1, 2, 3, 4, 5, 6]) await api.register('twice', `10.0.0.${last}`, 80)
     await browser.visit(pageOf('twice'), async (page) => {
+      // At this width a row has one line, so "Take offline" opens above the next row's button.
+      await page.setViewportSize({ width: 1_440, height: 900 })
       const below = page.getByRole('row', { name: '10.0.0.2:80' }).getByRole('button', {
         name: 'Drain',
       })

@@ -58,7 +58,7 @@ const COMMANDS = 'apply record zone namespace service canary instance register h
   .map((name) => `cairn ${name}`)
 const WITHOUT_RISKS = [
   // These store nothing.
-  /^GET |\/(?:impact|export|free)$|\/check\/test$/,
+  /^GET |\/(?:impact|export|free)$|\/check\/test$|\/import\/check$/,
   // These change no name.
   / \/(?:configs?|users|roles|access|webhooks|backups?)\b/,
   / \/(?:dns\/cache|(?:dns\/)?callers|records\/lock|zone\/key|namespace\/strict)$/,

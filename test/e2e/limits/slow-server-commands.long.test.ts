@@ -20,7 +20,9 @@ test('an import that would conflict with itself is not repeated', async () => {
     }
     response.end('{}')
   }
-  const { stderr } = await runAgainst(refuse, 'config', 'import', import.meta.filename)
+  // With this flag, the command uploads a file without opening it.
+  const words = ['config', 'import', import.meta.filename, '--skip-invalid']
+  const { stderr } = await runAgainst(refuse, ...words)
   expect([uploads, stderr]).toEqual([1, expect.stringContaining('may have imported some')])
 })
 

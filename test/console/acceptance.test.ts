@@ -14,8 +14,8 @@ test.for<[string, readonly GuardJson[], object]>([
     [{ risks: [refusal('a')] }, { risks: [refusal('b')] }],
     { accept: 'a,b' },
   ],
-  ['a refusal without a name accepts all', [{ unlistedRefusals: 1 }, {}], { acceptAll: 'true' }],
-  ['more names than fit into a URL accept all', [{ risks: many }], { acceptAll: 'true' }],
+  ['a refusal without a name accepts all', [{ unlistedRefusals: 1 }, {}], { acceptAll: true }],
+  ['more names than fit into a URL accept all', [{ risks: many }], { acceptAll: true }],
 ])('%s', ([, reports, params]) => {
   expect(toGuardParams(reports.reduce(accept, NOTHING_ACCEPTED))).toEqual(params)
 })

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import type { Reporter, TestModule, TestRunEndReason } from 'vitest/node'
+import type { Reporter, TestModule, TestRunEndReason, TestSpecification, Vitest } from 'vitest/node'
 import { groupByReason } from './expected-skips.ts'
-import { listSkippedTests } from './skip-reporter.ts'
+import SkipReporter, { listSkippedTests } from './skip-reporter.ts'
 
 export interface Failure {
   /** The absolute path of the test file. */
@@ -17,6 +17,8 @@ export interface FailureReport {
   readonly failures: readonly Failure[]
   /** True if the run has also failed for a cause that belongs to no file. */
   readonly hasOtherCause: boolean
+  /** The paths of the files that had not ended at the deadline. They neither pass nor fail. */
+  readonly unfinished: readonly string[]
 }
 
 interface RunError {
@@ -25,26 +27,63 @@ interface RunError {
 }
 
 const REPORT_PATH = process.env['TESTS_FAILURE_REPORT'] ?? ''
+/** The Unix time in seconds at which the run is cancelled, or empty for a complete run. */
+const DEADLINE = process.env['TESTS_DEADLINE'] ?? ''
 
-/** A Vitest reporter that writes a `FailureReport` for `run-suite.ts`. */
+/**
+ * A Vitest reporter that writes a `FailureReport` for `run-suite.ts`, and names the skipped tests.
+ * Cancelling a run skips or breaks the tests that are running, so it judges only the files that
+ * ended before the deadline.
+ */
 export default class FailureReporter implements Reporter {
+  readonly #unfinished = new Set<string>()
+  #vitest: Vitest | undefined
+  #timer: NodeJS.Timeout | undefined
+  #isTimeUp = false
+
+  onInit(vitest: Vitest): void {
+    this.#vitest = vitest
+  }
+
+  onTestRunStart(files: readonly TestSpecification[]): void {
+    for (const { moduleId } of files) this.#unfinished.add(moduleId)
+  }
+
+  /** Vitest forgets a cancellation that comes before the first file, so the timer starts here. */
+  onTestModuleQueued(): void {
+    if (DEADLINE === '') return
+    const cancel = (): void => {
+      this.#isTimeUp = true
+      void this.#vitest?.cancelCurrentRun('deadline')
+    }
+    this.#timer ??= setTimeout(cancel, Math.max(0, Number(DEADLINE) * 1_000 - Date.now())).unref()
+  }
+
+  onTestModuleEnd({ moduleId }: TestModule): void {
+    if (!this.#isTimeUp) this.#unfinished.delete(moduleId)
+  }
+
   onTestRunEnd(
-    modules: readonly TestModule[],
+    allModules: readonly TestModule[],
     unhandled: readonly RunError[],
     reason: TestRunEndReason,
   ): void {
+    const unfinished = this.#isTimeUp ? [...this.#unfinished] : []
+    const modules = allModules.filter(({ moduleId }) => !unfinished.includes(moduleId))
+    new SkipReporter().onTestRunEnd(modules)
     const failures = [
       ...modules.flatMap(listFailures),
       ...unhandled.flatMap((error) => {
         const path = error.VITEST_TEST_PATH
-        return path === undefined ? [] : [failureOf(path, '', error)]
+        return path === undefined || unfinished.includes(path) ? [] : [failureOf(path, '', error)]
       }),
     ]
+    const hasBroken =
+      reason === 'interrupted' || unhandled.some((error) => error.VITEST_TEST_PATH === undefined)
     const hasOtherCause =
-      reason === 'interrupted' ||
-      unhandled.some((error) => error.VITEST_TEST_PATH === undefined) ||
-      groupByReason(listSkippedTests(modules)).has(undefined)
-    writeFileSync(REPORT_PATH, JSON.stringify({ failures, hasOtherCause } satisfies FailureReport))
+      (hasBroken && !this.#isTimeUp) || groupByReason(listSkippedTests(modules)).has(undefined)
+    const report: FailureReport = { failures, hasOtherCause, unfinished }
+    writeFileSync(REPORT_PATH, JSON.stringify(report))
   }
 }
 

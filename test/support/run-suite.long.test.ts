@@ -19,20 +19,28 @@ const PASSES = "test('passes', () => {})"
 const FAILS_ONCE = "test('races', race)"
 const FLAKY = 'FLAKY  b.test.js > races\n       lost a race\n'
 
+const runSuite = (...files: readonly string[]) => runSuiteUntil('', files)
+
 /** Runs a suite with the files `a.test.js`, `b.test.js` and so on. */
-async function runSuite(...files: readonly string[]) {
+async function runSuiteUntil(deadline: string, files: readonly string[]) {
   const cwd = mkdtempSync(join(tmpdir(), 'cairn-suite-test-'))
   using _ = { [Symbol.dispose]: () => rmSync(cwd, { recursive: true }) }
   const write = (name: string, content: string): void => writeFileSync(join(cwd, name), content)
   symlinkSync(MODULES, join(cwd, 'node_modules'))
   write(
     'package.json',
-    JSON.stringify({ type: 'module', scripts: { test: 'vitest run --no-cache' } }),
+    JSON.stringify({ type: 'module', scripts: { test: 'vitest run --no-cache --maxWorkers=3' } }),
   )
   write('verdicts', '')
   for (const [i, code] of files.entries()) write(`${'abc'[i]}.test.js`, IMPORTS + code)
   const args = [join(import.meta.dirname, 'run-suite.ts'), 'verdicts', 'test']
-  const env = { PATH: process.env['PATH'], HOME: cwd, TMPDIR: tmpdir(), NO_COLOR: '1' }
+  const env = {
+    PATH: process.env['PATH'],
+    HOME: cwd,
+    TMPDIR: tmpdir(),
+    NO_COLOR: '1',
+    TESTS_DEADLINE: deadline,
+  }
   const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })
   const [stdout] = await Promise.all([text(child.stdout), once(child, 'close')])
   return { code: child.exitCode, stdout, verdicts: readFileSync(join(cwd, 'verdicts'), 'utf8') }
@@ -69,4 +77,17 @@ test('a race in a hook or outside all tests is flaky too', async () => {
 test('a flaky file does not hide a test that is skipped without a reason', async () => {
   const skipped = "test.skipIf(true)('needs a program', () => {})"
   expect(await runSuite(skipped, FAILS_ONCE)).toMatchObject({ code: 1, verdicts: FLAKY })
+})
+
+test('a deadline names the files that it leaves out, and hides no earlier failure', async () => {
+  const endless = "test('takes long', { timeout: 600_000 }, () => new Promise(() => {}))"
+  const wrong = "test('is wrong', () => { throw new Error('wrong') })"
+  const deadline = String(Math.round(Date.now() / 1_000) + 40)
+  const [partial, failed] = await Promise.all([
+    runSuiteUntil(deadline, [PASSES, endless]),
+    runSuiteUntil(deadline, [wrong, endless]),
+  ])
+  expect(partial).toMatchObject({ code: 79, verdicts: 'NO TIME for 1 files: b.test.js\n' })
+  expect(failed.code).toBe(1)
+  expect(failed.verdicts).toContain('FAIL   a.test.js > is wrong')
 })

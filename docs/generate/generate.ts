@@ -1,6 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { DASHBOARDS, textOf } from '../../grafana/build.ts'
-import { withProblemAlerts } from '../../grafana/problem-alerts.ts'
 import { renderApiDescription } from './api-description.ts'
 import { withReferenceTables } from './reference-tables.ts'
 import { renderServiceFileSchema } from './service-file-schema.ts'
@@ -25,8 +24,6 @@ export const PAGES_WITH_TABLES: readonly string[] = [
   'docs/reference/settings.md',
 ]
 
-const ALERT_RULES = 'grafana/alerts/cairn.rules.yml'
-
 /** The files that `npm run generate` writes. A test fails if one of them is stale. */
 export const GENERATED_FILES: readonly GeneratedFile[] = [
   { path: 'src/adapters/http/api-description.json', render: renderApiDescription },
@@ -35,10 +32,6 @@ export const GENERATED_FILES: readonly GeneratedFile[] = [
     path,
     render: () => withReferenceTables(readFileSync(new URL(path, ROOT), 'utf8')),
   })),
-  {
-    path: ALERT_RULES,
-    render: () => withProblemAlerts(readFileSync(new URL(ALERT_RULES, ROOT), 'utf8')),
-  },
   ...DASHBOARDS.map((dashboard) => ({
     path: `grafana/dashboards/${dashboard.uid}.json`,
     render: () => textOf(dashboard),

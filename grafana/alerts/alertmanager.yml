@@ -3,7 +3,8 @@
 route:
   receiver: ticket
   # Services that fail together, and members that report the same fault, share one notification.
-  group_by: [job, alertname]
+  # Several problems have the same alert name, so the label problem tells them apart.
+  group_by: [job, alertname, problem]
   group_wait: 30s
   group_interval: 1m
   repeat_interval: 24h
@@ -27,11 +28,14 @@ receivers:
 
 # Each rule mutes the consequences of an incident while its cause fires.
 inhibit_rules:
-  - source_matchers: ['alertname =~ "CairnNoMajority|CairnEtcdDataLost|CairnEtcdFull"']
+  - source_matchers: ['problem =~ "no_quorum|data_lost|etcd_full"']
     target_matchers:
-      - alertname =~ "Cairn(MemberCannotWrite|EtcdNearlyFull|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
+      - alertname =~ "Cairn(MemberCannotWrite|RaftLag|RolesUnknown|HttpErrors|BackupFailed)"
     equal: [job]
-  - source_matchers: [alertname = CairnWritesStalled]
+  - source_matchers: ['problem =~ "no_quorum|data_lost|etcd_full"']
+    target_matchers: [problem = etcd_nearly_full]
+    equal: [job]
+  - source_matchers: [problem = writes_stalled]
     target_matchers: ['alertname =~ "Cairn(RaftLag|HttpErrors|BackupFailed)"']
     equal: [job]
   - source_matchers: [alertname = CairnNoMajority]
@@ -60,5 +64,5 @@ inhibit_rules:
     target_matchers: ['alertname =~ "Cairn(SupersededPrimary|PrimaryUnconfirmed)"']
     equal: [job, namespace, group, service]
   - source_matchers: ['alertname =~ "CairnServiceDown|CairnPrimaryUnconfirmed"']
-    target_matchers: [alertname = CairnMonitorRejected]
+    target_matchers: [problem = monitor_rejected]
     equal: [job, namespace, group, service]

@@ -328,10 +328,10 @@ groups:
           summary: 'Requests to {{ $labels.instance }} keep failing for a reason on that server.'
           runbook_url: docs/operations/alerts.md#cairnrequestsfailing
       - alert: CairnMemberDead
-        # It does not start while the quorum is lost or CairnWritesStalled fires, and neither resolves it.
+        # It does not start while the quorum is lost or the alert of writes_stalled fires, and neither resolves it.
         expr: |
           cairn:member_down unless on (job) cairn:no_quorum
-            unless on (job) ALERTS{alertname="CairnWritesStalled", alertstate="firing"}
+            unless on (job) ALERTS{problem="writes_stalled", alertstate="firing"}
             or cairn:member_down and on (job, member) ALERTS{alertname="CairnMemberDead", alertstate="firing"}
         for: 1m
         labels: { severity: '{{ if ge $value 1.0 }}warning{{ else }}critical{{ end }}' }
@@ -341,7 +341,7 @@ groups:
       - alert: CairnNoMajority
         expr: cairn:no_quorum
         for: 30s
-        labels: { severity: critical }
+        labels: { severity: critical, problem: no_quorum }
         annotations:
           summary: >-
             {{ $labels.job }} has lost its quorum and rejects writes to configs and persistent instances.
@@ -362,7 +362,7 @@ groups:
           summary: '{{ $labels.instance }} cannot use etcd, so it rejects writes to configs and persistent instances.'
           runbook_url: docs/operations/alerts.md#cairnmembercannotwrite
       - alert: CairnEtcdDown
-        # CairnWritesStalled keeps it from starting, but does not resolve it.
+        # The alert of writes_stalled keeps it from starting, but does not resolve it.
         expr: |
           min by (job, member) (
             (cairn_cluster_problems{problem="etcd_down"} > 0 unless on (job, instance) cairn:cut_off)
@@ -370,7 +370,7 @@ groups:
           )
             unless on (job) cairn:no_quorum
             unless on (job, member) (cairn_cluster_problems{problem="etcd_down"}
-              and on (job) ALERTS{alertname="CairnWritesStalled", alertstate="firing"}
+              and on (job) ALERTS{problem="writes_stalled", alertstate="firing"}
               unless on (job, member) ALERTS{alertname="CairnEtcdDown", alertstate="firing"})
             unless on (job, member) cairn:member_down
             unless on (job, member) label_replace(cairn:disk_full, "member", "$1", "instance", "(.+)")
@@ -668,500 +668,27 @@ groups:
           summary: '{{ $labels.instance }} dropped {{ $value | humanize }} log lines.'
           runbook_url: docs/operations/alerts.md#cairnlogdropping
 
-      # npm run generate writes the remaining rules from src/core/problems/kinds.
-      - alert: CairnEtcdDataLost
-        expr: max by (job) (cairn_cluster_problems{problem="data_lost"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
+      # All other problems of cairn status. The server exports one series for each that is present. Its
+      # labels have the problem's severity and summary, and its value is the delay of the alert.
+      # A problem with the scope "job" is one alert, however many members report it.
+      - record: cairn:problem_delay
+        expr: |
+          max by (job, area, problem, severity, member, subject, namespace, group, service) (cairn_problem_delay_seconds{scope="job"})
+            or max by (job, instance, area, problem, severity, subject) (cairn_problem_delay_seconds{scope="server"})
+      # The time since which each problem has been present. It replaces "for", which is fixed for a rule.
+      - record: cairn:problem_since
+        expr: cairn:problem_since and cairn:problem_delay or 0 * cairn:problem_delay + time()
+      - alert: CairnServiceProblem
+        expr: time() - cairn:problem_since{area="service"} >= cairn:problem_delay
+        annotations: &problem
           summary: >-
-            etcd has lost the data of the cluster in job {{ $labels.job }}. Writes fail.
-          runbook_url: docs/operations/alerts.md#cairnetcddatalost
-      - alert: CairnEtcdSplit
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_split"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            The etcds in job {{ $labels.job }} have different data.
-          runbook_url: docs/operations/alerts.md#cairnetcdsplit
-      - alert: CairnEtcdFull
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_full"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            etcd is full in job {{ $labels.job }}. Writes fail.
-          runbook_url: docs/operations/alerts.md#cairnetcdfull
-      - alert: CairnEtcdRefuses
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_refuses"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            etcd refuses the user of Cairn in job {{ $labels.job }}. Writes fail.
-          runbook_url: docs/operations/alerts.md#cairnetcdrefuses
-      - alert: CairnWritesStalled
-        expr: max by (job, member) (cairn_cluster_problems{problem="writes_stalled"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Writes time out in job {{ $labels.job }}, although etcd has the leader {{ $labels.member }}.
-          runbook_url: docs/operations/alerts.md#cairnwritesstalled
-      - alert: CairnMemberBehind
-        expr: max by (job, member) (cairn_cluster_problems{problem="member_behind"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Member {{ $labels.member }} does not receive the changes of the cluster.
-          runbook_url: docs/operations/alerts.md#cairnmemberbehind
-      - alert: CairnStartSlow
-        expr: max by (job, member) (cairn_cluster_problems{problem="member_starting"}) > 0
-        for: 10m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Member {{ $labels.member }} has been starting for ten minutes.
-          runbook_url: docs/operations/alerts.md#cairnstartslow
-      - alert: CairnServersCut
-        expr: max by (job) (cairn_cluster_problems{problem="servers_cut"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            The two servers of job {{ $labels.job }} run, but cannot reach each other.
-          runbook_url: docs/operations/alerts.md#cairnserverscut
-      - alert: CairnMemberUnfit
-        expr: max by (job, member) (cairn_cluster_problems{problem="member_unfit"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Member {{ $labels.member }} keeps pausing or misses changes of etcd.
-          runbook_url: docs/operations/alerts.md#cairnmemberunfit
-      - alert: CairnEtcdNearlyFull
-        expr: max by (job) (cairn_cluster_problems{problem="etcd_nearly_full"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            etcd uses over 80% of its quota in job {{ $labels.job }}.
-          runbook_url: docs/operations/alerts.md#cairnetcdnearlyfull
-      - alert: CairnEtcdCompactionRefused
-        expr: max by (job) (cairn_cluster_problems{problem="compaction_refused"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            etcd grows quickly and refuses compaction in job {{ $labels.job }}.
-          runbook_url: docs/operations/alerts.md#cairnetcdcompactionrefused
-      - alert: CairnCertificateExpired
-        expr: max by (job, subject) (cairn_cluster_problems{problem="certificate_expired"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            The certificate {{ $labels.subject }} has expired in job {{ $labels.job }}. cairn status names the server.
-          runbook_url: docs/operations/alerts.md#cairncertificateexpired
-      - alert: CairnSettingDiffers
-        expr: max by (job, subject) (cairn_cluster_problems{problem="setting_differs"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The setting {{ $labels.subject }} differs between the members in job {{ $labels.job }}.
-          runbook_url: docs/operations/alerts.md#cairnsettingdiffers
-      - alert: CairnTlsDiffers
-        expr: max by (job) (cairn_cluster_problems{problem="tls_differs"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The members in job {{ $labels.job }} differ in whether they offer or require TLS.
-          runbook_url: docs/operations/alerts.md#cairntlsdiffers
-      - alert: CairnZoneDiffers
-        expr: max by (job, subject) (cairn_cluster_problems{problem="zone_differs"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The zone {{ $labels.subject }} differs between the members in job {{ $labels.job }}.
-          runbook_url: docs/operations/alerts.md#cairnzonediffers
-      - alert: CairnDiskLow
-        expr: max by (job, instance) (cairn_server_problems{problem="disk_low"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The disk on {{ $labels.instance }} is nearly full.
-          runbook_url: docs/operations/alerts.md#cairndisklow
-      - alert: CairnConntrackNearlyFull
-        expr: max by (job, instance) (cairn_server_problems{problem="conntrack_nearly_full"}) > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The connection tracking table on {{ $labels.instance }} is nearly full.
-          runbook_url: docs/operations/alerts.md#cairnconntracknearlyfull
-      - alert: CairnNotReady
-        expr: max by (job, instance) (cairn_server_problems{problem="not_ready"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} is running, but has not been ready for five minutes.
-          runbook_url: docs/operations/alerts.md#cairnnotready
-      - alert: CairnOverloaded
-        expr: max by (job, instance) (cairn_server_problems{problem="overloaded"}) > 0
-        for: 30s
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} is overloaded: requests time out, and dead instances may stay in DNS.
-          runbook_url: docs/operations/alerts.md#cairnoverloaded
-      - alert: CairnCredentialsOutdated
-        expr: max by (job, instance) (cairn_server_problems{problem="credentials_outdated"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A client of {{ $labels.instance }} still runs with a former password or key.
-          runbook_url: docs/operations/alerts.md#cairncredentialsoutdated
-      - alert: CairnSignOnRoleEmpty
-        expr: max by (job, instance) (cairn_server_problems{problem="sso_role_empty"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A role in oidc.roles on {{ $labels.instance }} grants nothing.
-          runbook_url: docs/operations/alerts.md#cairnsignonroleempty
-      - alert: CairnStartBlocked
-        expr: max by (job, instance) (cairn_server_problems{problem="start_blocked"}) > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} could not start again with the files that are on its disk.
-          runbook_url: docs/operations/alerts.md#cairnstartblocked
-      - alert: CairnCertificateRefused
-        expr: max by (job, instance) (cairn_server_problems{problem="certificate_refused"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} refuses a new certificate file, and still uses the previous one.
-          runbook_url: docs/operations/alerts.md#cairncertificaterefused
-      - alert: CairnZonesUnreadable
-        expr: max by (job, instance) (cairn_server_problems{problem="zones_unreadable"}) > 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} cannot list its zones directory.
-          runbook_url: docs/operations/alerts.md#cairnzonesunreadable
-      - alert: CairnConfigUnencrypted
-        expr: max by (job) (cairn_server_problems{problem="config_unencrypted"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Plain text has replaced an encrypted config.
-          runbook_url: docs/operations/alerts.md#cairnconfigunencrypted
-      - alert: CairnInstancesMerged
-        expr: max by (job, instance) (cairn_server_problems{problem="instances_merged"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A client of {{ $labels.instance }} registers one address with different metadata.
-          runbook_url: docs/operations/alerts.md#cairninstancesmerged
-      - alert: CairnUpstreamDown
-        expr: max by (job, subject) (cairn_server_problems{problem="upstream_down"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The upstream DNS server {{ $labels.subject }} is down. The others still work.
-          runbook_url: docs/operations/alerts.md#cairnupstreamdown
-      - alert: CairnZoneUnserved
-        expr: max by (job, instance, subject) (cairn_server_problems{problem="zone_unserved"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            The zone {{ $labels.subject }} is not served on {{ $labels.instance }}.
-          runbook_url: docs/operations/alerts.md#cairnzoneunserved
-      - alert: CairnZoneSerialUnchanged
-        expr: max by (job, subject) (cairn_server_problems{problem="zone_serial_unchanged"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The zone {{ $labels.subject }} has changed without a higher serial.
-          runbook_url: docs/operations/alerts.md#cairnzoneserialunchanged
-      - alert: CairnSecondaryDiffers
-        expr: max by (job, subject) (cairn_server_problems{problem="secondary_differs"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A secondary does not follow the zone {{ $labels.subject }}.
-          runbook_url: docs/operations/alerts.md#cairnsecondarydiffers
-      - alert: CairnSecondaryRejected
-        expr: max by (job, subject) (cairn_server_problems{problem="secondary_rejected"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The secondary {{ $labels.subject }} cannot transfer a zone.
-          runbook_url: docs/operations/alerts.md#cairnsecondaryrejected
-      - alert: CairnSignaturesExpiring
-        expr: max by (job, subject) (cairn_server_problems{problem="signatures_expiring"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            DNSSEC signatures of {{ $labels.subject }} expire soon.
-          runbook_url: docs/operations/alerts.md#cairnsignaturesexpiring
-      - alert: CairnSignaturesExpired
-        expr: max by (job, subject) (cairn_server_problems{problem="signatures_expired"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            DNSSEC signatures of {{ $labels.subject }} have expired.
-          runbook_url: docs/operations/alerts.md#cairnsignaturesexpired
-      - alert: CairnRecordsUnserved
-        expr: max by (job, instance) (cairn_server_problems{problem="records_unserved"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Stored DNS records are not served on {{ $labels.instance }}.
-          runbook_url: docs/operations/alerts.md#cairnrecordsunserved
-      - alert: CairnRecordsHidden
-        expr: max by (job, instance, subject) (cairn_server_problems{problem="records_hidden"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The zone {{ $labels.subject }} hides stored DNS records on {{ $labels.instance }}.
-          runbook_url: docs/operations/alerts.md#cairnrecordshidden
-      - alert: CairnAliasBroken
-        expr: max by (job) (cairn_server_problems{problem="alias_broken"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Clients ask for an alias that does not resolve.
-          runbook_url: docs/operations/alerts.md#cairnaliasbroken
-      - alert: CairnDeletedNameInUse
-        expr: max by (job) (cairn_server_problems{problem="deleted_in_use"}) > 0
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Clients keep asking for a deleted name. cairn status names it, and who asks.
-          runbook_url: docs/operations/alerts.md#cairndeletednameinuse
-      - alert: CairnDelegationUnforwarded
-        expr: max by (job) (cairn_server_problems{problem="delegation_unforwarded"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Clients ask for delegated names that Cairn does not forward.
-          runbook_url: docs/operations/alerts.md#cairndelegationunforwarded
-      - alert: CairnZoneUnfinished
-        expr: max by (job, subject) (cairn_server_problems{problem="zone_unfinished"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The import of the zone {{ $labels.subject }} has not finished.
-          runbook_url: docs/operations/alerts.md#cairnzoneunfinished
-      - alert: CairnUpdateKeyRejected
-        expr: max by (job, subject) (cairn_server_problems{problem="update_key_rejected"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            DNS updates with the key {{ $labels.subject }} are rejected.
-          runbook_url: docs/operations/alerts.md#cairnupdatekeyrejected
-      - alert: CairnNamespaceUnmatched
-        expr: max by (job, instance, subject) (cairn_server_problems{problem="namespace_unmatched"}) > 0
-        for: 5m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            An entry of {{ $labels.subject }} on {{ $labels.instance }} applies to no namespace.
-          runbook_url: docs/operations/alerts.md#cairnnamespaceunmatched
-      - alert: CairnNetworkRefused
-        expr: max by (job, instance) (cairn_server_problems{problem="network_refused"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} keeps refusing services to a network that is not nearby.
-          runbook_url: docs/operations/alerts.md#cairnnetworkrefused
-      - alert: CairnNetworkLimited
-        expr: max by (job, instance) (cairn_server_problems{problem="network_limited"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} keeps dropping queries of a network that exceeds the rate limit.
-          runbook_url: docs/operations/alerts.md#cairnnetworklimited
-      - alert: CairnMemberDuplicated
-        expr: max by (job) (cairn_server_problems{problem="member_duplicated"}) > 0
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: >-
-            Two processes run as one member, probably from a cloned disk.
-          runbook_url: docs/operations/alerts.md#cairnmemberduplicated
-      - alert: CairnJoinUnfinished
-        expr: max by (job, instance) (cairn_server_problems{problem="join_unfinished"}) > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.instance }} has failed to join a cluster, and still answers from its own data.
-          runbook_url: docs/operations/alerts.md#cairnjoinunfinished
-      - alert: CairnWebhookDisabled
-        expr: max by (job, subject) (cairn_server_problems{problem="webhook_disabled"}) > 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The webhook {{ $labels.subject }} is disabled, because a file cannot be read.
-          runbook_url: docs/operations/alerts.md#cairnwebhookdisabled
-      - alert: CairnEtcdYamlOutdated
-        expr: max by (job, instance) (cairn_server_problems{problem="etcd_yaml_outdated"}) > 0
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The etcd on {{ $labels.instance }} rejects members that gain an IPv6 address.
-          runbook_url: docs/operations/alerts.md#cairnetcdyamloutdated
-      - alert: CairnHostStillDrained
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="host_still_drained"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} has been running on the drained host {{ $labels.subject }} for a day.
-          runbook_url: docs/operations/alerts.md#cairnhoststilldrained
-      - alert: CairnMonitorRejected
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_rejected"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot log in to {{ $labels.subject }}. A failover to that server would fail.
-          runbook_url: docs/operations/alerts.md#cairnmonitorrejected
-      - alert: CairnMonitorBlocked
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="monitor_blocked"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The database server {{ $labels.subject }} of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} has blocked a host of Cairn.
-          runbook_url: docs/operations/alerts.md#cairnmonitorblocked
-      - alert: CairnInstancesUnchecked
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_unchecked"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot run for some instances.
-          runbook_url: docs/operations/alerts.md#cairninstancesunchecked
-      - alert: CairnInstancesBusy
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="instances_busy"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The instances of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} are too busy to answer their health checks in time.
-          runbook_url: docs/operations/alerts.md#cairninstancesbusy
-      - alert: CairnCheckOverruled
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_overruled"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} passes only on some members.
-          runbook_url: docs/operations/alerts.md#cairncheckoverruled
-      - alert: CairnCheckTargetShared
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="check_target_shared"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} cannot tell some instances apart.
-          runbook_url: docs/operations/alerts.md#cairnchecktargetshared
-      - alert: CairnMonitorLacksGrant
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="monitor_lacks_grant"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The health check of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} lacks a grant to see replication.
-          runbook_url: docs/operations/alerts.md#cairnmonitorlacksgrant
-      - alert: CairnReplicaBroken
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="replica_broken"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The replica {{ $labels.subject }} of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} does not follow the primary.
-          runbook_url: docs/operations/alerts.md#cairnreplicabroken
-      - alert: CairnReplicaSourceUnknown
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="replica_source_unknown"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            Cairn cannot tell which server the replica {{ $labels.subject }} of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} follows.
-          runbook_url: docs/operations/alerts.md#cairnreplicasourceunknown
-      - alert: CairnSupersededLacksWrites
-        expr: max by (job, namespace, group, service, subject) (cairn_service_problems{problem="superseded_lacks_writes"})
-        for: 2m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            The writable server {{ $labels.subject }} of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} lacks transactions of the last primary.
-          runbook_url: docs/operations/alerts.md#cairnsupersededlackswrites
-      - alert: CairnReplicaSuperseded
-        expr: max by (job, namespace, group, service) (cairn_service_problems{problem="replica_superseded"})
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: >-
-            A former primary of {{ $labels.service }} in
-            {{ with printf "cairn_namespace_info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}
-            {{- . | first | label "namespace_name" }}{{ else }}{{ $labels.namespace }}{{ end }} is read-only, but does not follow the primary.
-          runbook_url: docs/operations/alerts.md#cairnreplicasuperseded
+            {{ with printf "cairn_problem_delay_seconds{job=%q,problem=%q,member=%q,subject=%q,namespace=%q,group=%q,service=%q}"
+            $labels.job $labels.problem $labels.member $labels.subject $labels.namespace $labels.group $labels.service | query }}
+            {{- . | first | label "summary" | reReplaceAll "{job}" $labels.job | reReplaceAll "{instance}" $labels.instance }}{{ end }}
+          runbook_url: docs/operations/alerts.md#{{ $labels.problem }}
+      - alert: CairnServerProblem
+        expr: time() - cairn:problem_since{area="server"} >= cairn:problem_delay
+        annotations: *problem
+      - alert: CairnClusterProblem
+        expr: time() - cairn:problem_since{area="cluster"} >= cairn:problem_delay
+        annotations: *problem

@@ -5,6 +5,8 @@
  */
 export interface AlertCase {
   readonly alert: string
+  /** The heading of the alert's entry in the runbook, if that is not the alert's name. */
+  readonly entry?: string
   /** With these series, the alert fires once, and no other alert does. */
   readonly firing: readonly string[]
   /** With these series, which come close to the condition, no alert fires. */
@@ -213,7 +215,7 @@ const CLUSTER: readonly AlertCase[] = [
       `${problem('no_quorum', 'member="c"')} 1`,
     ],
     quiet: onMembers('cairn_store_reachable', '1 0 1 0', '1 0 1 0', '1 0 1 0'),
-    labels: CRITICAL,
+    labels: `${CRITICAL},problem="no_quorum"`,
     summary:
       'cairn has lost its quorum and rejects writes to configs and persistent instances. Database names can return SERVFAIL. Unreachable: b, c.',
   },
@@ -224,24 +226,6 @@ const CLUSTER: readonly AlertCase[] = [
     labels: `${CRITICAL},${A}`,
     summary: 'a cannot use etcd, so it rejects writes to configs and persistent instances.',
   },
-  ...(
-    [
-      ['CairnEtcdDataLost', 'data_lost', 'etcd has lost the data of the cluster in job cairn.'],
-      ['CairnEtcdFull', 'etcd_full', 'etcd is full in job cairn.'],
-    ] as const
-  ).map(([alert, code, text]) => ({
-    alert,
-    firing: [...onMembers(problem(code), 1, 1), ...onMembers('cairn_store_reachable', 0, 0)],
-    quiet: onMembers(problem(code), 0, 0),
-    labels: CRITICAL,
-    summary: `${text} Writes fail.`,
-  })),
-  simple(
-    'CairnEtcdSplit',
-    [problem('etcd_split'), 1, 0],
-    'The etcds in job cairn have different data.',
-    { labels: CRITICAL },
-  ),
   simple(
     'CairnEtcdDown',
     [problem('etcd_down', 'member="c"'), 1, '0 0 0 1'],
@@ -260,18 +244,6 @@ const CLUSTER: readonly AlertCase[] = [
     'The floating address of cairn is at risk: c does not run keepalived.',
     { labels: 'problem="keepalived_down",member="c"', minute: 6 },
   ),
-  simple(
-    'CairnEtcdNearlyFull',
-    [problem('etcd_nearly_full', 'member="c"'), 1, '0 0 1x5'],
-    'etcd uses over 80% of its quota in job cairn.',
-    { minute: 6 },
-  ),
-  simple(
-    'CairnEtcdCompactionRefused',
-    [problem('compaction_refused'), 1, '0 0 1x5'],
-    'etcd grows quickly and refuses compaction in job cairn.',
-    { minute: 6 },
-  ),
   {
     alert: 'CairnEtcdCertificateExpiring',
     firing: [`${problem('certificate_expiring', 'member="w",subject="etcd"')} 1`],
@@ -288,12 +260,6 @@ const CLUSTER: readonly AlertCase[] = [
     minute: 6,
     summary: 'The certificate of member b expires soon.',
   },
-  simple(
-    'CairnZoneDiffers',
-    [problem('zone_differs', 'subject="a.test."'), 1, '0 0 1x15'],
-    'The zone a.test. differs between the members in job cairn.',
-    { labels: 'subject="a.test."', minute: 16 },
-  ),
   simple(
     'CairnClusterChangeUnfinished',
     [problem('versions_differ'), 1, '0 0 1x360'],
@@ -504,76 +470,10 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: 'subject="10.0.0.7"', minute: 6 },
   ),
   simple(
-    'CairnMonitorLacksGrant',
-    [`cairn_service_problems{${PAY},problem="monitor_lacks_grant",subject="x"}`, 1, '_ _ 1x5'],
-    'The health check of pay in Production lacks a grant to see replication.',
-    { labels: PAY, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnHostStillDrained',
-    [`cairn_service_problems{${PAY},problem="host_still_drained",subject="x"}`, 1, '_ _ 1x5'],
-    'pay in Production has been running on the drained host x for a day.',
-    { labels: `${PAY},subject="x"`, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnCheckOverruled',
-    [`cairn_service_problems{${PAY},problem="check_overruled",subject="x"}`, 1, '_ _ 1x5'],
-    'The health check of pay in Production passes only on some members.',
-    { labels: PAY, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnCheckTargetShared',
-    [`cairn_service_problems{${PAY},problem="check_target_shared",subject="x"}`, 1, '_ _ 1x5'],
-    'The health check of pay in Production cannot tell some instances apart.',
-    { labels: PAY, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnInstancesBusy',
-    [`cairn_service_problems{${PAY},problem="instances_busy",subject="x"}`, 1, '_ _ 1 1'],
-    'The instances of pay in Production are too busy to answer their health checks in time.',
-    { labels: PAY, also: [PROD] },
-  ),
-  simple(
-    'CairnInstancesUnchecked',
-    [`cairn_service_problems{${PAY},problem="instances_unchecked",subject="x"}`, 1, '_ _ 1x5'],
-    'The health check of pay in Production cannot run for some instances.',
-    { labels: PAY, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnMonitorRejected',
-    [`cairn_service_problems{${PAY},problem="monitor_rejected",subject="x"}`, 1, '_ _ 1 1'],
-    'The health check of pay in Production cannot log in to x. A failover to that server would fail.',
-    { labels: `${PAY},subject="x"`, also: [PROD] },
-  ),
-  simple(
-    'CairnMonitorBlocked',
-    [`cairn_service_problems{${PAY},problem="monitor_blocked",subject="x"}`, 1, '_ _ 1 1'],
-    'The database server x of pay in Production has blocked a host of Cairn.',
-    { labels: `${PAY},subject="x"`, also: [PROD] },
-  ),
-  simple(
-    'CairnReplicaSourceUnknown',
-    [`cairn_service_problems{${PAY},problem="replica_source_unknown",subject="x"}`, 1, '_ _ 1x5'],
-    'Cairn cannot tell which server the replica x of pay in Production follows.',
-    { labels: `${PAY},subject="x"`, also: [PROD], minute: 6 },
-  ),
-  simple(
-    'CairnSupersededLacksWrites',
-    [`cairn_service_problems{${PAY},problem="superseded_lacks_writes",subject="x"}`, 1, '_ _ 1 1'],
-    'The writable server x of pay in Production lacks transactions of the last primary.',
-    { labels: `${PAY},subject="x"`, also: [PROD] },
-  ),
-  simple(
     'CairnCrashLoop',
     [ownProblem('crash_loop'), 1, '0x6'],
     'Cairn keeps crashing on a. Its clients get no answer during each restart.',
     { labels: `${CRITICAL},${A}`, minute: 6 },
-  ),
-  simple(
-    'CairnNotReady',
-    [ownProblem('not_ready'), 1, '0x5 1'],
-    'a is running, but has not been ready for five minutes.',
-    { labels: A, minute: 6 },
   ),
   simple(
     'CairnDnsFailing',
@@ -588,39 +488,11 @@ const PROBLEMS: readonly AlertCase[] = [
     { labels: `${CRITICAL},${A}`, minute: 6 },
   ),
   simple(
-    'CairnConfigUnencrypted',
-    [ownProblem('config_unencrypted'), 1, '0 0 1x5'],
-    'Plain text has replaced an encrypted config.',
-    { minute: 6 },
-  ),
-  simple(
-    'CairnEtcdYamlOutdated',
-    [ownProblem('etcd_yaml_outdated'), 1, '0 0 1x60'],
-    'The etcd on a rejects members that gain an IPv6 address.',
-    { labels: A, minute: 61 },
-  ),
-  simple(
-    'CairnJoinUnfinished',
-    [ownProblem('join_unfinished'), 1, '0 0 1x15'],
-    'a has failed to join a cluster, and still answers from its own data.',
-    { labels: A, minute: 16 },
-  ),
-  simple(
     'CairnForwardingDown',
     [ownProblem('forwarding_down'), 1, '0 0 0 1'],
     'The upstream DNS server x is down, and no other is left. Forwarded names get stale answers or fail.',
     { labels: `${CRITICAL},subject="x"` },
   ),
-  simple(
-    'CairnUpstreamDown',
-    [ownProblem('upstream_down'), 1, '0 0 1x5'],
-    'The upstream DNS server x is down. The others still work.',
-    { labels: 'subject="x"', minute: 6 },
-  ),
-  simple('CairnDiskLow', [ownProblem('disk_low'), 1, '0 0 1x5'], 'The disk on a is nearly full.', {
-    labels: A,
-    minute: 6,
-  }),
 ]
 
 export const ALERT_CASES: readonly AlertCase[] = [SERVICES, CLUSTER, DNS, SERVER, PROBLEMS].flat()

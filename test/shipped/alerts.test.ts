@@ -8,7 +8,7 @@ import { hasProgram, notice } from '../support/databases/process.ts'
 import { IS_LONG } from '../support/long.ts'
 import { makeDirectory } from '../support/server.ts'
 import { ALERT_CASES, degraded, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
-import { PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
+import { PAY_LABELS, present, PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
 
 const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES]
 const RUNBOOK = 'https://wiki.example.com/alerts'
@@ -21,7 +21,9 @@ const NOTICE = notice(HAS_PROMTOOL, 'promtool')
 const DB = 'namespace="prod",group="shop",service="db"'
 const PAY = 'namespace="7f3c",group="shop",service="pay"'
 const C_IS_DOWN = onMembers(problem('member_down', 'member="c"'), 1, 1)
-const STALL = problem('writes_stalled', 'member="a"')
+const STALL = await present('writes_stalled')
+const LATE_STALL = await present('writes_stalled', '_x5 1x9')
+const NO_WRITES = onMembers('cairn_store_reachable', 0, 0)
 const SERVFAILS = 'cairn_dns_responses_total{rcode="SERVFAIL"} 0+9x20'
 const FAILED_DB = [
   `cairn_service_down{${DB}} 1`,
@@ -45,6 +47,10 @@ function alone(member: string, peers: readonly string[]): readonly string[] {
       `cairn_peer_connections{${own},peer="${peer}"} 0`,
     ]),
   ]
+}
+
+function reportedBy(member: string, series: readonly string[]): readonly string[] {
+  return series.map((line) => line.replace('{', `{instance="${member}",`))
 }
 
 /** Incidents with several symptoms, and all alerts that fire after ten minutes. */
@@ -140,32 +146,36 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'a bad path to the leader stalls writes',
     [
       ...membersUp(3, 0),
-      ...onMembers(STALL, 1, 1, 1),
+      ...['a', 'b', 'c'].flatMap((member) => reportedBy(member, STALL)),
       ...onMembers(problem('member_down', 'member="a"'), 0, '0 1x9', '0 1x9'),
       `${problem('etcd_down', 'member="b"')} 0 1x9`,
     ],
-    'CairnWritesStalled critical',
+    'CairnClusterProblem critical',
   ],
   [
     'writes stall after a host has failed',
-    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} 0x4 1x9`],
+    [...membersUp(2, 0), ...C_IS_DOWN, ...LATE_STALL],
     'CairnMemberDead critical',
-    'CairnWritesStalled critical',
+    'CairnClusterProblem critical',
   ],
   [
     'writes stall after an etcd has failed',
-    [...membersUp(3, 0), `${problem('etcd_down', 'member="c"')} 1`, `${STALL} 0x4 1x9`],
+    [...membersUp(3, 0), `${problem('etcd_down', 'member="c"')} 1`, ...LATE_STALL],
     'CairnEtcdDown critical',
-    'CairnWritesStalled critical',
+    'CairnClusterProblem critical',
   ],
   [
     'a host is still off when a stall ends',
-    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} 1x4 0x9`],
+    [...membersUp(2, 0), ...C_IS_DOWN, ...(await present('writes_stalled', '1x4 stale'))],
     'CairnMemberDead critical',
   ],
   [
     'a host is off, and stalls are too short for their alert',
-    [...membersUp(2, 0), ...C_IS_DOWN, `${STALL} ${'1 0 '.repeat(5)}1`],
+    [
+      ...membersUp(2, 0),
+      ...C_IS_DOWN,
+      ...(await present('writes_stalled', `${'1 stale '.repeat(5)}1`)),
+    ],
     'CairnMemberDead critical',
   ],
   [
@@ -181,18 +191,35 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
   [
     'a broken replica degrades a service',
     [
-      `${degraded('h:80')} 1`,
-      `cairn_service_problems{${PAY},problem="replica_broken",subject="h:80"} 1`,
+      `${degraded('h:80').replace(PAY, PAY_LABELS)} 1`,
+      ...(await present('replica_broken', '1', { subject: 'h:80' })),
     ],
-    'CairnReplicaBroken warning',
+    'CairnServiceProblem warning',
   ],
   [
     'a certificate has expired',
     [
-      `${problem('certificate_expired', 'member="a",subject="dns.tls_cert"')} 1`,
+      ...(await present('certificate_expired', '1', { subject: 'dns.tls_cert' })),
       'cairn_tls_certificate_expiry_timestamp_seconds{setting="dns.tls_cert"} 60',
     ],
-    'CairnCertificateExpired critical',
+    'CairnClusterProblem critical',
+  ],
+  [
+    'the certificate of a standalone server has expired',
+    await present('certificate_expired', '1', { isStandalone: true }),
+    'CairnClusterProblem critical',
+  ],
+  ['etcd is full', [...NO_WRITES, ...(await present('etcd_full'))], 'CairnClusterProblem critical'],
+  [
+    'etcd has lost its data',
+    [...NO_WRITES, ...(await present('data_lost'))],
+    'CairnClusterProblem critical',
+  ],
+  ['a problem has paused within its delay', await present('disk_low', '1x6 stale 1x9')],
+  [
+    'members of two releases word a problem differently',
+    [...STALL, ...reportedBy('b', STALL).map((line) => line.replace('time out', 'stall'))],
+    'CairnClusterProblem critical',
   ],
   [
     'the only upstream is dead',
@@ -287,16 +314,17 @@ test('every alert has a case', () => {
 const SLOW = { timeout: SLOW_MS }
 
 test.skipIf(!IS_LONG || !HAS_PROMTOOL)(`every alert fires, and stays quiet ${NOTICE}`, SLOW, () => {
-  const tests = CASES.flatMap(({ alert, firing, quiet, summary, labels = '', minute = 3 }) => {
+  const tests = CASES.flatMap((each) => {
+    const { alert, entry = alert, firing, quiet, summary, labels = '', minute = 3 } = each
     const all = { job: 'cairn', severity: 'warning', ...labelsOf(labels) }
-    const annotations = { summary, runbook_url: `${RUNBOOK}#${alert.toLowerCase()}` }
+    const annotations = { summary, runbook_url: `${RUNBOOK}#${entry.toLowerCase()}` }
     const expected = [{ exp_labels: all, exp_annotations: annotations }]
     return [
       {
-        ...scenario(`${alert} fires`, firing, minute, [`${alert} ${all.severity}`]),
+        ...scenario(`${entry} fires`, firing, minute, [`${alert} ${all.severity}`]),
         alert_rule_test: [{ eval_time: `${minute}m`, alertname: alert, exp_alerts: expected }],
       },
-      scenario(`${alert} stays quiet`, quiet, minute, []),
+      scenario(`${entry} stays quiet`, quiet, minute, []),
     ]
   })
   expect(runPromtool(tests)).toContain('SUCCESS')
@@ -311,8 +339,8 @@ test('the printed rules select only their job, and link to the given runbook', (
   const printed = renderRules('east', RUNBOOK)
   const exprs = printed.replaceAll(/^ +(?:#|- record).*\n|annotations:[^]*?runbook_url/gm, '')
   expect(exprs.match(/\b(?:cairn[_:][\w:]+|up)(?![\w:]|\{job="east"[,}])/g)).toBeNull()
-  const links = [...printed.matchAll(/runbook_url: (\S+)/g)].map(([, url]) => url)
-  expect(links).toEqual(names.map((name) => `${RUNBOOK}#${name.toLowerCase()}`))
+  const pages = [...printed.matchAll(/runbook_url: (\S+)#/g)].map(([, url]) => url)
+  expect(new Set(pages)).toEqual(new Set([RUNBOOK]))
 })
 
 test('a job may be named like a metric', () => {
@@ -320,11 +348,17 @@ test('a job may be named like a metric', () => {
   expect(renderRules('cairn_east', RUNBOOK)).toBe(expected)
 })
 
-test('the Alertmanager example names only alerts that exist', () => {
+test('the Alertmanager example names only alerts and problems that exist', () => {
   const example = readFileSync(new URL('alertmanager.yml', SHIPPED), 'utf8')
   const used = [...example.matchAll(/Cairn(?:\(([\w|]+)\)|(\w+))/g)].flatMap(([, list, one]) =>
     (list ?? one ?? '').split('|').map((name) => `Cairn${name}`),
   )
   expect(used).toContain('CairnRaftLag')
   expect(used.filter((name) => !names.includes(name))).toEqual([])
+  const codes = [...example.matchAll(/problem =~? "?([\w|]+)/g)].flatMap(([, list = '']) =>
+    list.split('|'),
+  )
+  const labelled = CASES.map(({ labels = '' }) => labelsOf(labels)['problem'])
+  expect(codes).toContain('no_quorum')
+  expect(codes.filter((code) => !labelled.includes(code))).toEqual([])
 })

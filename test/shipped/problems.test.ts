@@ -1,9 +1,12 @@
 import { REASON_ALERTS } from '../../src/core/routing/reason-alerts.ts'
 import { globSync, readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
-import { ALERT_SEVERITIES, alertNameOf } from '../../grafana/problem-alerts.ts'
 import { CHINESE_PROBLEMS } from '../../src/console/pages/cluster/chinese-problems.ts'
-import { PROBLEM_KINDS } from '../../src/core/problems/problem-codes.ts'
+import {
+  ALERT_SEVERITIES,
+  type ProblemSeverity,
+} from '../../src/core/problems/kinds/problem-kind.ts'
+import { PROBLEM_KINDS, type ProblemCode } from '../../src/core/problems/problem-codes.ts'
 
 const read = (path: string): string =>
   readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
@@ -39,7 +42,7 @@ const SEVERITIES: Readonly<Record<string, string>> = {
 }
 
 function severityOfRule(name: string): string | undefined {
-  return new RegExp(`alert: ${name.toLowerCase()}\n[^]*?severity: (.+) }\n`).exec(rules)?.[1]
+  return new RegExp(`alert: ${name.toLowerCase()}\n[^]*?severity: ('.+'|\\w+)`).exec(rules)?.[1]
 }
 
 /** The source of the files that report problems. */
@@ -52,8 +55,6 @@ const detections = globSync('src/{core,engine,app/server}/**/*.ts', {
 
 // The type `ProblemKind` requires the other columns of a row.
 describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert, severity }) => {
-  const name = alertNameOf(alert).toLowerCase()
-
   test('has a detection', () => {
     // The code is an argument or a branch of a conditional. A comparison does not count.
     const use = new RegExp(String.raw`(?:createProblem\(|serverFault\(|\s[?:])\s*'${code}'`)
@@ -66,6 +67,15 @@ describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert, sever
     for (const text of [message, chineseEffect, advice]) expect(text).toMatch(/\p{Script=Han}/u)
   })
 
+  test('has a runbook entry', () => {
+    const entry = typeof alert === 'string' ? alert.toLowerCase() : code
+    expect(runbook).toMatch(new RegExp(`## ${entry}\n\n[^#]`))
+  })
+
+  // `alerts.test.ts` runs the general rules with each of the other problems.
+  if (typeof alert !== 'string') return
+  const name = alert.toLowerCase()
+
   test('has an alert rule', () => {
     const [, expression] = new RegExp(`alert: ${name}\n([^]*?)labels:`).exec(rules) ?? []
     expect(expression).toContain(EXPRESSIONS[code] ?? code)
@@ -75,15 +85,15 @@ describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert, sever
     const derived = typeof severity === 'string' ? ALERT_SEVERITIES[severity] : 'a stated rule'
     expect(severityOfRule(name)).toBe(SEVERITIES[code] ?? derived)
   })
-
-  test('has a runbook entry', () => {
-    expect(runbook).toMatch(new RegExp(`## ${name}\n\n[^#]`))
-  })
 })
 
 test('each reason of a name that needs a person is as urgent as its alert', () => {
   const needs = Object.values(REASON_ALERTS).filter((row) => row !== undefined)
-  expect(needs.map(({ alert }) => `${alert} ${severityOfRule(alert)}`)).toEqual(
+  const severityOf = (alert: string) =>
+    alert in PROBLEM_KINDS
+      ? ALERT_SEVERITIES[PROBLEM_KINDS[alert as ProblemCode].severity as ProblemSeverity]
+      : severityOfRule(alert)
+  expect(needs.map(({ alert }) => `${alert} ${severityOf(alert)}`)).toEqual(
     needs.map(({ alert, severity }) => `${alert} ${ALERT_SEVERITIES[severity]}`),
   )
 })
@@ -91,7 +101,7 @@ test('each reason of a name that needs a person is as urgent as its alert', () =
 test('every alert has a problem or a stated exception', () => {
   const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name = '']) => name)
   const listed = new Set(reference.toLowerCase().match(/(?<=[#`])cairn\w+/g))
-  expect(alerts.length).toBeGreaterThan(60)
+  expect(alerts.length).toBeGreaterThan(50)
   expect(alerts.filter((name) => !listed.has(name))).toEqual([])
 })
 

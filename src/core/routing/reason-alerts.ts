@@ -4,8 +4,8 @@ import { readStatusReason, type StatusReason } from './status-reasons.ts'
 interface ReasonAlert {
   /** Means the same as the severity of a problem. */
   readonly severity: 'error' | 'warning'
-  /** A rule in `grafana/alerts/cairn.rules.yml`. */
-  readonly alert: `Cairn${string}`
+  /** A rule in `grafana/alerts/cairn.rules.yml`, or the code of the problem that raises one. */
+  readonly alert: string
 }
 
 const DOWN: ReasonAlert = { severity: 'error', alert: 'CairnServiceDown' }
@@ -19,7 +19,7 @@ export const REASON_ALERTS: Readonly<Record<StatusReason, ReasonAlert | undefine
   checks_cut_off: { severity: 'error', alert: 'CairnChecksCutOff' },
   site_unserved: { severity: 'warning', alert: 'CairnSiteUnserved' },
   checks_late: { severity: 'warning', alert: 'CairnChecksLate' },
-  unchecked: { severity: 'warning', alert: 'CairnInstancesUnchecked' },
+  unchecked: { severity: 'warning', alert: 'instances_unchecked' },
   drained: { severity: 'warning', alert: 'CairnServiceDrained' },
   below_min_healthy: DEGRADED,
   some_unhealthy: DEGRADED,

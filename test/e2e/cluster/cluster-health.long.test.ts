@@ -175,7 +175,7 @@ test.skipIf(!CAN_RUN)(
     const forwarder = {
       code: 'setting_differs',
       text: /dns\.forward differs on c from a, b/,
-      alert: 'CairnSettingDiffers',
+      alert: 'CairnClusterProblem',
     }
     await expectNamed([a, b, c], forwarder)
     // Authentication is disabled, so this caller is an administrator.
@@ -199,7 +199,7 @@ test.skipIf(!CAN_RUN)(
     await expectNamed(all, {
       code: 'zone_differs',
       text: /a\.test\. differs on c/,
-      alert: 'CairnZoneDiffers',
+      alert: 'CairnClusterProblem',
     })
     await sync()
     await expectHealthy(all)
@@ -218,7 +218,7 @@ test.skipIf(!CAN_RUN)(
     await expectNamed(all, {
       code: 'etcd_nearly_full',
       text: /etcd on a uses \d+% of its quota of 64 MiB/,
-      alert: 'CairnEtcdNearlyFull',
+      alert: 'CairnClusterProblem',
     })
 
     for (const etcd of etcds) await etcd.kill()
@@ -229,7 +229,7 @@ test.skipIf(!CAN_RUN)(
     await expectNamed(all, {
       code: 'data_lost',
       text: /etcd has lost the cluster's data/,
-      alert: 'CairnEtcdDataLost',
+      alert: 'CairnClusterProblem',
     })
   },
 )
@@ -281,7 +281,7 @@ async function expectRefusedCompaction(a: TestServer): Promise<void> {
   await expectNamed([a], {
     code: 'compaction_refused',
     text: /refuses compaction/,
-    alert: 'CairnEtcdCompactionRefused',
+    alert: 'CairnClusterProblem',
   })
 }
 

@@ -62,7 +62,7 @@ const INCIDENTS: Readonly<Record<string, Incident>> = {
   deleted: {
     size: 3,
     cause: () => cluster.run('service', 'delete', 'web-1', '--yes', '--accept-all'),
-    words: /^ticket CairnDeletedNameInUse/,
+    words: /^ticket CairnServerProblem: Clients keep asking for a deleted name/,
     // The members share one line only if each names the author, whom one of them has recorded.
     status: /asking ns1, ns2, ns3 for a deleted name: web-1\.nacos,\s+deleted\s+by\s+root/,
     overview: /deleted_in_use/,

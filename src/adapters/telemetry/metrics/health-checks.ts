@@ -1,13 +1,10 @@
 import { findConflicts, rolesOf } from '../../../core/registry/roles.ts'
-import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { ProbeStats } from '../../../engine/health/probe-driver.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
-import type { Scrape } from './services.ts'
+import { serviceLabels, type Scrape } from './services.ts'
 
 /** Maximum number of series for certificates. Those that expire first are reported. */
 const CERTIFICATE_SERIES_MAX = 1_000
-/** Replaces the group and the name of a service that metrics may not show. */
-const HIDDEN = '(hidden)'
 
 export function declareCheckMetrics({
   gauge,
@@ -80,40 +77,11 @@ export function declareServiceMetrics({ gauge }: MetricCollectors<Scrape>): void
     'service',
   )
   gauge(
-    'cairn_service_problems',
-    '1 for each service that a failed host or a rejected login in cairn status affects.',
-    problemRows,
-    'problem',
-    'subject',
-    'namespace',
-    'group',
-    'service',
-  )
-  gauge(
     'cairn_roles_unknown',
     'Services whose role routes answer SERVFAIL because this server cannot know the roles.',
     ({ engine: { roles } }) =>
       [...roles.services()].filter((service) => rolesOf(service) === undefined).length,
   )
-}
-
-type ServiceLabels = readonly [namespace: string, group: string, service: string]
-
-function serviceLabels({ mayName }: Scrape, ref: ServiceRef): ServiceLabels {
-  const { namespace, group, name } = ref
-  return mayName(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
-}
-
-function problemRows(scrape: Scrape): Iterable<MetricRow> {
-  const rows = new Map<string, MetricRow>()
-  for (const { code, area, subjects, services = [] } of scrape.problems) {
-    for (const ref of area === 'service' ? services : []) {
-      const subject = scrape.mayName(ref) ? subjects.join(', ') : HIDDEN
-      const row: MetricRow = [code, subject, ...serviceLabels(scrape, ref), 1]
-      rows.set(row.join('\n'), row)
-    }
-  }
-  return rows.values()
 }
 
 function keptPrimaries(scrape: Scrape): readonly MetricRow[] {

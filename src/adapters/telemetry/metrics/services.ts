@@ -1,4 +1,3 @@
-import type { Problem } from '../../../core/problems/problems.ts'
 import type { NamespaceId } from '../../../core/registry/ids.ts'
 import type { ServiceRef } from '../../../core/registry/state.ts'
 import type { Engine } from '../../../engine/engine.ts'
@@ -7,30 +6,41 @@ import type { MetricCollectors, MetricRow } from './collectors.ts'
 import { NAMESPACES_MAX } from './registry.ts'
 
 const LABELS = ['namespace', 'group', 'service'] as const
+/** Replaces the group and the name of a service that metrics may not show. */
+export const HIDDEN = '(hidden)'
 
 /** The sources of one metrics page, and the names that its reader may see. */
 export interface Scrape {
   readonly engine: Engine
   readonly mayName: (subject: ServiceRef | NamespaceId) => boolean
   readonly selection: ServiceSelection
-  readonly problems: readonly Problem[]
+}
+
+export function serviceLabels(
+  { mayName }: Scrape,
+  ref: ServiceRef,
+): readonly [namespace: string, group: string, service: string] {
+  const { namespace, group, name } = ref
+  return mayName(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
+}
+
+/** Returns the name of a namespace, or its ID if the reader may not see the name. */
+export function namespaceLabel({ engine, mayName }: Scrape, id: NamespaceId): string {
+  return mayName(id) ? engine.namespaces.nameOf(id) : id
 }
 
 export function declareNamespaceMetrics({ gauge }: MetricCollectors<Scrape>): void {
   gauge(
     'cairn_namespace_info',
     'Always 1. The display name of each namespace that has services.',
-    ({ engine, mayName, selection }) => {
+    (scrape) => {
+      const { engine, selection } = scrape
       const ids = new Set(
         Iterator.from(engine.registry.snapshot.namespaces.keys()).take(NAMESPACES_MAX),
       )
       // The namespace of a vanished service may have left the registry.
       for (const { ref } of selection.services) ids.add(ref.namespace)
-      return Array.from(ids, (id): MetricRow => [
-        id,
-        mayName(id) ? engine.namespaces.nameOf(id) : id,
-        1,
-      ])
+      return Array.from(ids, (id): MetricRow => [id, namespaceLabel(scrape, id), 1])
     },
     'namespace',
     'namespace_name',

@@ -45,7 +45,6 @@ export const CERTIFICATE_PROBLEMS: ProblemTable<CertificateProblemFacts, Dashboa
     meaning: 'A certificate has expired.',
     effect: 'New connections that need the certificate fail.',
     alert: {
-      name: 'CairnCertificateExpired',
       for: '1m',
       summary: 'The certificate {subject} has expired in job {job}. cairn status names the server.',
     },

@@ -81,7 +81,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     meaning: "etcd lacks the data that the members' replicas hold.",
     effect: 'Changes cannot be saved, and database names cannot follow a failover.',
     alert: {
-      name: 'CairnEtcdDataLost',
       for: '30s',
       summary: 'etcd has lost the data of the cluster in job {job}. Writes fail.',
     },
@@ -98,11 +97,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'error',
     meaning: 'The etcds have applied different changes, as after a rescue before 0.10.0.',
     effect: 'A member can acknowledge a change that the others never get.',
-    alert: {
-      name: 'CairnEtcdSplit',
-      for: '1m',
-      summary: 'The etcds in job {job} have different data.',
-    },
+    alert: { for: '1m', summary: 'The etcds in job {job} have different data.' },
     describe: ({ sides }) => ({
       message: `The data of etcd on ${sides.join(' differs from that on ')}.`,
       advice:
@@ -117,11 +112,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     isOutage: true,
     meaning: 'etcd has reached its quota.',
     effect: 'Changes cannot be saved, and database names cannot follow a failover.',
-    alert: {
-      name: 'CairnEtcdFull',
-      for: '30s',
-      summary: 'etcd is full in job {job}. Writes fail.',
-    },
+    alert: { for: '30s', summary: 'etcd is full in job {job}. Writes fail.' },
     describe: () => ({
       message: 'etcd has reached its quota and rejects writes.',
       advice: `Free space as "etcd is full" in ${RECOVERY} describes. The last step is`,
@@ -134,11 +125,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     isOutage: true,
     meaning: "An etcd of your own refuses a member's password, or its access to the prefix.",
     effect: 'These members cannot save changes, and their answers may become outdated.',
-    alert: {
-      name: 'CairnEtcdRefuses',
-      for: '30s',
-      summary: 'etcd refuses the user of Cairn in job {job}. Writes fail.',
-    },
+    alert: { for: '30s', summary: 'etcd refuses the user of Cairn in job {job}. Writes fail.' },
     describe: ({ on }) => ({
       message: `etcd refuses the login or the writes of ${on}.`,
       advice:
@@ -154,7 +141,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     meaning: 'Writes have timed out for at least 5 s, although etcd has a leader.',
     effect: 'Changes cannot be saved, and database names may not follow a failover.',
     alert: {
-      name: 'CairnWritesStalled',
       for: '30s',
       summary: 'Writes time out in job {job}, although etcd has the leader {member}.',
     },
@@ -183,11 +169,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'error',
     meaning: 'A member still lacks a stored change that another member had 30 s ago.',
     effect: "The member's clients get outdated instances and configs.",
-    alert: {
-      name: 'CairnMemberBehind',
-      for: '1m',
-      summary: 'Member {member} does not receive the changes of the cluster.',
-    },
+    alert: { for: '1m', summary: 'Member {member} does not receive the changes of the cluster.' },
     describe: ({ on }) => ({
       message: `Member ${on} stays behind the cluster's revision.`,
       advice: `Check the disk and the network of ${on}, including its MTU. Find the cause there`,
@@ -199,11 +181,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'error',
     meaning: 'The member that you asked is still loading its data.',
     effect: 'Clients must use the other members meanwhile.',
-    alert: {
-      name: 'CairnStartSlow',
-      for: '10m',
-      summary: 'Member {member} has been starting for ten minutes.',
-    },
+    alert: { for: '10m', summary: 'Member {member} has been starting for ten minutes.' },
     describe: ({ on }) => ({
       message: `Member ${on} is starting.`,
       advice: `Wait, or follow its progress on ${on}`,
@@ -232,11 +210,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     effect:
       "Each server misses the other's new instances and keeps its dead ones. " +
       'Unknown service names return SERVFAIL.',
-    alert: {
-      name: 'CairnServersCut',
-      for: '1m',
-      summary: 'The two servers of job {job} run, but cannot reach each other.',
-    },
+    alert: { for: '1m', summary: 'The two servers of job {job} run, but cannot reach each other.' },
     describe: ({ on }) => ({
       message: `Member ${on} runs and writes to etcd, but the link to it is cut.`,
       advice:
@@ -254,11 +228,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     effect:
       "The member's services have moved to the fit members, if there are any. " +
       'While it keeps pausing, its dead clients can stay in DNS.',
-    alert: {
-      name: 'CairnMemberUnfit',
-      for: '5m',
-      summary: 'Member {member} keeps pausing or misses changes of etcd.',
-    },
+    alert: { for: '5m', summary: 'Member {member} keeps pausing or misses changes of etcd.' },
     describe: ({ on }) => ({
       message: `Member ${on} is unfit: it keeps pausing, or misses changes of etcd.`,
       advice:
@@ -347,11 +317,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'warning',
     meaning: 'An etcd uses over 80% of its quota.',
     effect: 'Writes will fail when etcd is full.',
-    alert: {
-      name: 'CairnEtcdNearlyFull',
-      for: '5m',
-      summary: 'etcd uses over 80% of its quota in job {job}.',
-    },
+    alert: { for: '5m', summary: 'etcd uses over 80% of its quota in job {job}.' },
     describe: ({ on, percent, quotaMib }) => ({
       message: `etcd on ${on} uses ${percent}% of its quota of ${quotaMib} MiB.`,
       advice: `Compact etcd as "etcd is full" in ${RECOVERY} describes, and then run`,
@@ -363,11 +329,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'warning',
     meaning: 'etcd grows quickly, and Cairn may not compact it.',
     effect: 'Writes will fail when etcd is full.',
-    alert: {
-      name: 'CairnEtcdCompactionRefused',
-      for: '5m',
-      summary: 'etcd grows quickly and refuses compaction in job {job}.',
-    },
+    alert: { for: '5m', summary: 'etcd grows quickly and refuses compaction in job {job}.' },
     describe: () => ({
       message: 'etcd grows quickly and refuses compaction, so it may fill up.',
       advice: 'Let the user in cluster.etcd_user compact etcd',
@@ -393,7 +355,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     meaning: 'A shared setting differs.',
     effect: 'Clients can get different results from different members.',
     alert: {
-      name: 'CairnSettingDiffers',
       for: '15m',
       summary: 'The setting {subject} differs between the members in job {job}.',
     },
@@ -407,7 +368,6 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     meaning: 'The members differ in whether they offer or require TLS.',
     effect: 'A client can work with one member, and fail or go unencrypted with another.',
     alert: {
-      name: 'CairnTlsDiffers',
       for: '15m',
       summary: 'The members in job {job} differ in whether they offer or require TLS.',
     },
@@ -422,11 +382,7 @@ export const CLUSTER_PROBLEMS: ProblemTable<ClusterProblemFacts, DashboardEntry>
     severity: 'warning',
     meaning: 'A zone file differs or is missing.',
     effect: 'Clients can get different results from different members.',
-    alert: {
-      name: 'CairnZoneDiffers',
-      for: '15m',
-      summary: 'The zone {subject} differs between the members in job {job}.',
-    },
+    alert: { for: '15m', summary: 'The zone {subject} differs between the members in job {job}.' },
     describe: (facts) => describeDifference('zone', facts),
   },
   floating_address_unheld: {

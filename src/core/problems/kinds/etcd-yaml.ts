@@ -15,7 +15,6 @@ export const ETCD_YAML_PROBLEMS: ProblemTable<
       '[addresses in their certificates](cluster.md#addresses).',
     effect: 'The cluster can lose its quorum after its hosts gain further IPv6 addresses.',
     alert: {
-      name: 'CairnEtcdYamlOutdated',
       for: '1h',
       summary: 'The etcd on {instance} rejects members that gain an IPv6 address.',
     },

@@ -1,10 +1,12 @@
 /** The form of a row in the tables of problems. `docs/internals/extending.md` has the recipe. */
 
-/**
- * `error` means that users are affected now, or will be after one more failure. The alert of an
- * error is `critical`, and that of a warning is a `warning`.
- */
+/** `error` means that users are affected now, or will be after one more failure. */
 export type ProblemSeverity = 'error' | 'warning'
+
+export const ALERT_SEVERITIES: Readonly<Record<ProblemSeverity, string>> = {
+  error: 'critical',
+  warning: 'warning',
+}
 
 export interface ProblemWording {
   readonly message: string
@@ -24,9 +26,8 @@ export interface CommonFacts {
   readonly detail: string
 }
 
-/** An alert that fires while the problem lasts. `npm run generate` writes its Prometheus rule. */
-export interface GeneratedAlert {
-  readonly name: `Cairn${string}`
+/** What the metrics say about a problem, so that the alert rule of its area can raise it. */
+export interface GeneralAlert {
   /** How long the problem must last. */
   readonly for: `${number}${'s' | 'm' | 'h'}`
   /**
@@ -50,8 +51,8 @@ export interface ProblemKind<Facts> {
   readonly meaning: string
   /** What users notice. */
   readonly effect: string
-  /** A bare name refers to a handwritten rule in `grafana/alerts/cairn.rules.yml`. */
-  readonly alert: GeneratedAlert | GeneratedAlert['name']
+  /** A name refers to a rule of the problem's own in `grafana/alerts/cairn.rules.yml`. */
+  readonly alert: GeneralAlert | `Cairn${string}`
   readonly describe: (facts: CommonFacts & Facts) => ProblemWording
 }
 

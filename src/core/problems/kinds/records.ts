@@ -16,11 +16,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     severity: 'error',
     meaning: 'Stored DNS records do not fit in the DNS table.',
     effect: 'Those names are missing, or keep their previous values.',
-    alert: {
-      name: 'CairnRecordsUnserved',
-      for: '1m',
-      summary: 'Stored DNS records are not served on {instance}.',
-    },
+    alert: { for: '1m', summary: 'Stored DNS records are not served on {instance}.' },
     describe: ({ on, detail }) => ({
       message: `Stored DNS records are not served on ${on}: ${detail}`,
       advice: 'Raise dns.table_bytes, or delete records. To list them',
@@ -32,11 +28,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     severity: 'warning',
     meaning: 'A zone file or the service zone has names for which DNS records are stored.',
     effect: 'DNS answers from that zone, and ignores the stored records.',
-    alert: {
-      name: 'CairnRecordsHidden',
-      for: '15m',
-      summary: 'The zone {subject} hides stored DNS records on {instance}.',
-    },
+    alert: { for: '15m', summary: 'The zone {subject} hides stored DNS records on {instance}.' },
     describe: ({ on, subject, detail }) => ({
       message: `The zone ${subject} on ${on} hides the stored records of ${detail} name(s).`,
       advice:
@@ -51,11 +43,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     meaning:
       'A stored alias loops or has no usable target, and a client has asked for it within an hour.',
     effect: 'Clients get no address for the alias.',
-    alert: {
-      name: 'CairnAliasBroken',
-      for: '5m',
-      summary: 'Clients ask for an alias that does not resolve.',
-    },
+    alert: { for: '5m', summary: 'Clients ask for an alias that does not resolve.' },
     describe: ({ detail }) => ({
       message: `Clients ask for aliases that loop or have no usable target: ${detail}.`,
       advice: 'Bring the target back, or change or delete the alias. For the targets',
@@ -70,7 +58,6 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       'last day. Up to ten names are listed.',
     effect: 'Those clients get no address.',
     alert: {
-      name: 'CairnDeletedNameInUse',
       for: '2m',
       summary: 'Clients keep asking for a deleted name. cairn status names it, and who asks.',
     },
@@ -89,11 +76,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       'Forwarding is on, no rule covers a stored delegation, ' +
       'and a client has asked for one of its names within an hour.',
     effect: 'Hosts that use Cairn as their resolver cannot resolve the delegated names.',
-    alert: {
-      name: 'CairnDelegationUnforwarded',
-      for: '5m',
-      summary: 'Clients ask for delegated names that Cairn does not forward.',
-    },
+    alert: { for: '5m', summary: 'Clients ask for delegated names that Cairn does not forward.' },
     describe: ({ on, detail }) => ({
       message: `Clients ask for delegated domains that ${on} cannot forward: ${detail}.`,
       advice: 'Add a rule for each domain to dns.forward_zones. For their name servers',
@@ -105,11 +88,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
     severity: 'warning',
     meaning: 'The import of a new zone is running, or was interrupted.',
     effect: 'The zone is not served yet.',
-    alert: {
-      name: 'CairnZoneUnfinished',
-      for: '15m',
-      summary: 'The import of the zone {subject} has not finished.',
-    },
+    alert: { for: '15m', summary: 'The import of the zone {subject} has not finished.' },
     describe: ({ subject }) => ({
       message: `The import of the zone ${subject} has not finished.`,
       advice: 'Unless it is still running, repeat the import. To give it up',
@@ -125,11 +104,7 @@ export const RECORD_PROBLEMS: ProblemTable<Record<RecordProblemCode, unknown>, D
       'when the key is added or deleted, or after three hours without a rejection. ' +
       'Keys that are not stored count as one, `(unknown)`, which ends after ten minutes.',
     effect: "The client's records are not created, changed or removed.",
-    alert: {
-      name: 'CairnUpdateKeyRejected',
-      for: '5m',
-      summary: 'DNS updates with the key {subject} are rejected.',
-    },
+    alert: { for: '5m', summary: 'DNS updates with the key {subject} are rejected.' },
     describe: ({ on, subject, detail }) => ({
       message: `DNS updates with the key ${subject} keep being rejected on ${on}: ${detail}.`,
       advice: 'Correct the client, or replace the key. For the keys and their limits',

@@ -80,11 +80,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     severity: 'warning',
     meaning: 'That disk has less than 1 GiB and less than 20% free.',
     effect: 'The server cannot store changes once the disk is full.',
-    alert: {
-      name: 'CairnDiskLow',
-      for: '5m',
-      summary: 'The disk on {instance} is nearly full.',
-    },
+    alert: { for: '5m', summary: 'The disk on {instance} is nearly full.' },
     describe: ({ on, subject, detail }) => ({
       message: `The disk of ${on} has only ${detail} free.`,
       advice: `Free some space on ${on}, but keep the data files. To find the disk`,
@@ -96,11 +92,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     severity: 'warning',
     meaning: "The kernel's connection tracking table is at least 80% full.",
     effect: 'A full table can drop new connections, DNS queries and health checks.',
-    alert: {
-      name: 'CairnConntrackNearlyFull',
-      for: '1m',
-      summary: 'The connection tracking table on {instance} is nearly full.',
-    },
+    alert: { for: '1m', summary: 'The connection tracking table on {instance} is nearly full.' },
     describe: ({ on, detail }) => ({
       message: `The connection tracking table of ${on} is near its limit of ${detail} entries.`,
       advice: `Raise the limit in /etc/sysctl.d on the host of ${on}. Until its next boot`,
@@ -114,7 +106,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       '`/readyz` fails because the server is stopping, or is loading data again after an absence.',
     effect: 'Load balancers send clients to other servers, if there are any.',
     alert: {
-      name: 'CairnNotReady',
       for: '5m',
       summary: '{instance} is running, but has not been ready for five minutes.',
     },
@@ -159,7 +150,6 @@ export const SERVER_PROBLEMS: ProblemTable<
     effect:
       'Registrations and other requests may fail. Live instances stay, but dead ones may stay too.',
     alert: {
-      name: 'CairnOverloaded',
       for: '30s',
       summary: '{instance} is overloaded: requests time out, and dead instances may stay in DNS.',
     },
@@ -234,7 +224,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       'key that has expired or been deleted. Up to ten users are listed.',
     effect: 'The application cannot register, subscribe or read configs.',
     alert: {
-      name: 'CairnCredentialsOutdated',
       for: '5m',
       summary: 'A client of {instance} still runs with a former password or key.',
     },
@@ -261,11 +250,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     severity: 'warning',
     meaning: '`oidc.roles` names a role that does not exist or has no permission.',
     effect: 'People can sign in, but get no access from that role.',
-    alert: {
-      name: 'CairnSignOnRoleEmpty',
-      for: '15m',
-      summary: 'A role in oidc.roles on {instance} grants nothing.',
-    },
+    alert: { for: '15m', summary: 'A role in oidc.roles on {instance} grants nothing.' },
     describe: ({ detail }) => ({
       message: `These roles in oidc.roles grant nothing: ${detail}.`,
       advice: 'Correct the names, as in admin or writer@public, or add permissions. See',
@@ -280,7 +265,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       'start](settings.md#certificate-and-secret-files).',
     effect: 'The server runs with what it has loaded. After a restart, it would stay down.',
     alert: {
-      name: 'CairnStartBlocked',
       for: '1m',
       summary: '{instance} could not start again with the files that are on its disk.',
     },
@@ -302,7 +286,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       'The previous certificate stays in use, and will expire. ' +
       'A restart keeps it, unless it is that of the cluster.',
     alert: {
-      name: 'CairnCertificateRefused',
       for: '5m',
       summary: '{instance} refuses a new certificate file, and still uses the previous one.',
     },
@@ -317,11 +300,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     severity: 'warning',
     meaning: 'The server cannot list `dns.zones_dir`. The default directory may be absent.',
     effect: 'Names in zones that are not loaded are forwarded or refused.',
-    alert: {
-      name: 'CairnZonesUnreadable',
-      for: '1m',
-      summary: '{instance} cannot list its zones directory.',
-    },
+    alert: { for: '1m', summary: '{instance} cannot list its zones directory.' },
     describe: ({ on, detail }) => ({
       message: `Cairn cannot list the zones directory on ${on}: ${detail}`,
       advice: `On ${on}, create the directory or let the server's user read it, and run`,
@@ -334,11 +313,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     meaning:
       'Content without a data key has replaced an encrypted config. Up to ten configs are listed.',
     effect: 'Its secrets are readable on disk, in backups and over HTTP.',
-    alert: {
-      name: 'CairnConfigUnencrypted',
-      for: '5m',
-      summary: 'Plain text has replaced an encrypted config.',
-    },
+    alert: { for: '5m', summary: 'Plain text has replaced an encrypted config.' },
     describe: ({ subject }) => {
       const [namespace, group, dataId = ''] = subject.split('/')
       return {
@@ -357,7 +332,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       'Dubbo 3.2 with two protocols on one port. Up to ten services are listed.',
     effect: 'Nacos clients get only the last entry, so some callers may find no provider.',
     alert: {
-      name: 'CairnInstancesMerged',
       for: '15m',
       summary: 'A client of {instance} registers one address with different metadata.',
     },
@@ -423,7 +397,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       'servers stay in use.',
     effect: 'Forwarded names still resolve if the other upstream servers know them.',
     alert: {
-      name: 'CairnUpstreamDown',
       for: '5m',
       summary: 'The upstream DNS server {subject} is down. The others still work.',
     },
@@ -489,11 +462,7 @@ export const SERVER_PROBLEMS: ProblemTable<
     severity: 'error',
     meaning: "Two processes have run with one member's certificate in the last five minutes.",
     effect: 'Registrations can reach the members late, and answers can differ.',
-    alert: {
-      name: 'CairnMemberDuplicated',
-      for: '1m',
-      summary: 'Two processes run as one member, probably from a cloned disk.',
-    },
+    alert: { for: '1m', summary: 'Two processes run as one member, probably from a cloned disk.' },
     describe: ({ subject, detail }) => ({
       message: `Two processes have run as member ${subject} in the last five minutes: ${detail}.`,
       advice: `On the host with the copy of the disk of ${subject}, run`,
@@ -521,7 +490,6 @@ export const SERVER_PROBLEMS: ProblemTable<
       '`cairn cluster join` reached the cluster but failed, and the server is still standalone.',
     effect: "The server answers from its own data, not from the cluster's.",
     alert: {
-      name: 'CairnJoinUnfinished',
       for: '15m',
       summary: '{instance} has failed to join a cluster, and still answers from its own data.',
     },

@@ -55,7 +55,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'drained a day later.',
     effect: 'The instance gets no traffic, although a new machine may have got the address.',
     alert: {
-      name: 'CairnHostStillDrained',
       for: '5m',
       summary: '{service} has been running on the drained host {subject} for a day.',
     },
@@ -72,7 +71,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     meaning: 'A database server other than the primary rejects the login of its health check.',
     effect: 'After a failover to this server, the name of the primary would be empty.',
     alert: {
-      name: 'CairnMonitorRejected',
       for: '2m',
       summary:
         'The health check of {service} cannot log in to {subject}. A failover to that server ' +
@@ -93,7 +91,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'many connection errors (error 1129).',
     effect: 'Cairn cannot read the role of this server, and no program on its host can log in.',
     alert: {
-      name: 'CairnMonitorBlocked',
       for: '2m',
       summary: 'The database server {subject} of {service} has blocked a host of Cairn.',
     },
@@ -114,11 +111,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'The instances keep their last health: DNS may return a failed one, and a pending one ' +
       'stays out. ' +
       'If Cairn cannot resolve a host name, clients may fail to resolve it too.',
-    alert: {
-      name: 'CairnInstancesUnchecked',
-      for: '5m',
-      summary: 'The health check of {service} cannot run for some instances.',
-    },
+    alert: { for: '5m', summary: 'The health check of {service} cannot run for some instances.' },
     describe: ({ ref, subjects, detail }) => ({
       message: `The health check of ${ref.name} cannot run for ${listNames(subjects)}: ${detail}.`,
       advice: "Repair the name, or the resolver and the routes of Cairn's hosts. For the results",
@@ -132,7 +125,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       '[overloaded](health-checks.md#busy-instances).',
     effect: 'Requests are slow or fail. An instance that hangs now stays for up to a minute.',
     alert: {
-      name: 'CairnInstancesBusy',
       for: '2m',
       summary: 'The instances of {service} are too busy to answer their health checks in time.',
     },
@@ -150,11 +142,7 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'Five checks of an instance in a row have failed on a member and passed on another. That ' +
       'member does not count towards the tolerated failures.',
     effect: 'The instances leave DNS if the members that reach them fail.',
-    alert: {
-      name: 'CairnCheckOverruled',
-      for: '5m',
-      summary: 'The health check of {service} passes only on some members.',
-    },
+    alert: { for: '5m', summary: 'The health check of {service} passes only on some members.' },
     describe: ({ ref, on, subjects, detail }) => ({
       message:
         `The health check of ${ref.name} passes for ${listNames(subjects)}, ` +
@@ -170,7 +158,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'port](health-checks.md#the-port-of-a-check).',
     effect: 'A failed instance stays in DNS for as long as the other one passes the check.',
     alert: {
-      name: 'CairnCheckTargetShared',
       for: '5m',
       summary: 'The health check of {service} cannot tell some instances apart.',
     },
@@ -189,7 +176,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       "A MySQL replica has no GTIDs, and the check's account may not read its replication status.",
     effect: 'After a failover, DNS could return a former primary that replicates nothing.',
     alert: {
-      name: 'CairnMonitorLacksGrant',
       for: '5m',
       summary: 'The health check of {service} lacks a grant to see replication.',
     },
@@ -206,7 +192,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'primary](database-roles.md#broken-replicas) for 30 s. The message says why.',
     effect: 'Its readers get old data, and a failover to it would lose writes.',
     alert: {
-      name: 'CairnReplicaBroken',
       for: '5m',
       summary: 'The replica {subject} of {service} does not follow the primary.',
     },
@@ -224,7 +209,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
     effect:
       'After a switchback, the name of the primary could stay empty until you name the primary.',
     alert: {
-      name: 'CairnReplicaSourceUnknown',
       for: '5m',
       summary: 'Cairn cannot tell which server the replica {subject} of {service} follows.',
     },
@@ -244,7 +228,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'accepts writes.',
     effect: "The primary's name is empty. Naming the superseded server would lose those writes.",
     alert: {
-      name: 'CairnSupersededLacksWrites',
       for: '2m',
       summary: 'The writable server {subject} of {service} lacks transactions of the last primary.',
     },
@@ -263,7 +246,6 @@ export const SERVICE_PROBLEMS: ProblemTable<ServiceProblemFacts> = {
       'primary](database-roles.md#superseded-primaries). The message says why.',
     effect: "The replicas' name omits the server, and a failover to it would give no primary.",
     alert: {
-      name: 'CairnReplicaSuperseded',
       for: '5m',
       summary: 'A former primary of {service} is read-only, but does not follow the primary.',
     },

@@ -14,11 +14,7 @@ export const VIEW_PROBLEMS: ProblemTable<
       'A view or [another setting](views.md#how-settings-name-a-namespace) names a ' +
       'namespace that does not exist, or two views name the same one.',
     effect: 'That entry has no effect. A misspelt view hides nothing.',
-    alert: {
-      name: 'CairnNamespaceUnmatched',
-      for: '5m',
-      summary: 'An entry of {subject} on {instance} applies to no namespace.',
-    },
+    alert: { for: '5m', summary: 'An entry of {subject} on {instance} applies to no namespace.' },
     describe: ({ on, subject, detail }) => ({
       message: `In ${subject} on ${on}, ${detail}.`,
       advice: 'Correct or delete the entry, or add the namespace. To list the namespaces',
@@ -33,7 +29,6 @@ export const VIEW_PROBLEMS: ProblemTable<
       'for an existing service. Up to ten networks are listed.',
     effect: 'Those clients get REFUSED, and cannot resolve services.',
     alert: {
-      name: 'CairnNetworkRefused',
       for: '15m',
       summary: '{instance} keeps refusing services to a network that is not nearby.',
     },
@@ -52,7 +47,6 @@ export const VIEW_PROBLEMS: ProblemTable<
       'withheld answers for an existing name. Up to ten networks are listed.',
     effect: 'Some lookups of those clients are slow, or fail.',
     alert: {
-      name: 'CairnNetworkLimited',
       for: '15m',
       summary: '{instance} keeps dropping queries of a network that exceeds the rate limit.',
     },

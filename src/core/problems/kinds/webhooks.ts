@@ -23,7 +23,6 @@ export const WEBHOOK_PROBLEMS: ProblemTable<Record<WebhookProblemCode, unknown>,
     meaning: "The server cannot read a webhook's `secret_file` or `ca`.",
     effect: 'The server sends no notifications to the webhook.',
     alert: {
-      name: 'CairnWebhookDisabled',
       for: '5m',
       summary: 'The webhook {subject} is disabled, because a file cannot be read.',
     },

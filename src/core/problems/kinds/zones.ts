@@ -25,11 +25,7 @@ export const ZONE_PROBLEMS: ProblemTable<
     severity: 'error',
     meaning: 'A zone file has errors, and the server has no valid version of that zone.',
     effect: 'The names in that file do not resolve.',
-    alert: {
-      name: 'CairnZoneUnserved',
-      for: '1m',
-      summary: 'The zone {subject} is not served on {instance}.',
-    },
+    alert: { for: '1m', summary: 'The zone {subject} is not served on {instance}.' },
     describe: ({ on, subject }) => ({
       message: `The zone ${subject} is not served on ${on}, which has no valid version of it.`,
       advice: `Correct the zone file on ${on}, or delete it. To list its errors`,
@@ -41,11 +37,7 @@ export const ZONE_PROBLEMS: ProblemTable<
     severity: 'warning',
     meaning: 'Transfers are allowed, and a zone has changed without a higher serial.',
     effect: 'Secondaries keep serving the old records.',
-    alert: {
-      name: 'CairnZoneSerialUnchanged',
-      for: '5m',
-      summary: 'The zone {subject} has changed without a higher serial.',
-    },
+    alert: { for: '5m', summary: 'The zone {subject} has changed without a higher serial.' },
     describe: ({ on, subject, detail }) => ({
       message: `The zone ${subject} has changed on ${on} without a higher serial.`,
       advice: `Raise the serial above ${detail}. To see the transfers that follow`,
@@ -59,11 +51,7 @@ export const ZONE_PROBLEMS: ProblemTable<
       'For 45 s, a server in `dns.secondaries` has had another serial without catching up, ' +
       'or no usable copy of a zone that it is set up for.',
     effect: 'Its clients get other records than those of Cairn, or none.',
-    alert: {
-      name: 'CairnSecondaryDiffers',
-      for: '5m',
-      summary: 'A secondary does not follow the zone {subject}.',
-    },
+    alert: { for: '5m', summary: 'A secondary does not follow the zone {subject}.' },
     describe: ({ subject, detail, neededSerial }) => ({
       message: `A secondary does not follow the zone ${subject} The serial is ${detail}.`,
       ...(neededSerial === undefined
@@ -86,11 +74,7 @@ export const ZONE_PROBLEMS: ProblemTable<
       'Three requests in a row for one zone, from a server in `dns.secondaries`, were rejected. ' +
       'It ends with an accepted request, or after three hours without a request.',
     effect: 'The secondary serves old records until its copy of the zone expires.',
-    alert: {
-      name: 'CairnSecondaryRejected',
-      for: '5m',
-      summary: 'The secondary {subject} cannot transfer a zone.',
-    },
+    alert: { for: '5m', summary: 'The secondary {subject} cannot transfer a zone.' },
     describe: ({ on, subject, detail }) => ({
       message: `The secondary ${subject} is rejected on ${on} when it asks for ${detail}.`,
       advice: `Correct the secondary, and let it transfer the zone. For the rejections on ${on}`,
@@ -103,11 +87,7 @@ export const ZONE_PROBLEMS: ProblemTable<
     meaning:
       'DNSSEC signatures have less than a week and less than a fifth of their validity left.',
     effect: 'Validating resolvers will return SERVFAIL once the signatures have expired.',
-    alert: {
-      name: 'CairnSignaturesExpiring',
-      for: '5m',
-      summary: 'DNSSEC signatures of {subject} expire soon.',
-    },
+    alert: { for: '5m', summary: 'DNSSEC signatures of {subject} expire soon.' },
     describe: ({ on, subject, detail }) => ({
       message: `DNSSEC signatures of ${subject} on ${on} expire at ${detail}.`,
       ...SIGN_AGAIN,
@@ -118,11 +98,7 @@ export const ZONE_PROBLEMS: ProblemTable<
     severity: 'error',
     meaning: 'All DNSSEC signatures of a record set in a zone file have expired.',
     effect: 'Validating resolvers return SERVFAIL.',
-    alert: {
-      name: 'CairnSignaturesExpired',
-      for: '1m',
-      summary: 'DNSSEC signatures of {subject} have expired.',
-    },
+    alert: { for: '1m', summary: 'DNSSEC signatures of {subject} have expired.' },
     describe: ({ on, subject, detail }) => ({
       message: `DNSSEC signatures of ${subject} on ${on} expired at ${detail}.`,
       ...SIGN_AGAIN,

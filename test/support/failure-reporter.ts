@@ -26,10 +26,6 @@ interface RunError {
   readonly VITEST_TEST_PATH?: string
 }
 
-const REPORT_PATH = process.env['TESTS_FAILURE_REPORT'] ?? ''
-/** The Unix time in seconds at which the run is cancelled, or empty for a complete run. */
-const DEADLINE = process.env['TESTS_DEADLINE'] ?? ''
-
 /**
  * A Vitest reporter that writes a `FailureReport` for `run-suite.ts`, and names the skipped tests.
  * Cancelling a run skips or breaks the tests that are running, so it judges only the files that
@@ -40,6 +36,9 @@ export default class FailureReporter implements Reporter {
   #vitest: Vitest | undefined
   #timer: NodeJS.Timeout | undefined
   #isTimeUp = false
+  readonly #reportPath = process.env['TESTS_FAILURE_REPORT'] ?? ''
+  /** The Unix time in seconds at which the run is cancelled, or empty for a complete run. */
+  readonly #deadline = process.env['TESTS_DEADLINE'] ?? ''
 
   onInit(vitest: Vitest): void {
     this.#vitest = vitest
@@ -51,12 +50,13 @@ export default class FailureReporter implements Reporter {
 
   /** Vitest forgets a cancellation that comes before the first file, so the timer starts here. */
   onTestModuleQueued(): void {
-    if (DEADLINE === '') return
+    if (this.#deadline === '') return
     const cancel = (): void => {
       this.#isTimeUp = true
-      void this.#vitest?.cancelCurrentRun('deadline')
+      void this.#vitest?.cancelCurrentRun('keyboard-input')
     }
-    this.#timer ??= setTimeout(cancel, Math.max(0, Number(DEADLINE) * 1_000 - Date.now())).unref()
+    const leftMs = Number(this.#deadline) * 1_000 - Date.now()
+    this.#timer ??= setTimeout(cancel, Math.max(0, leftMs)).unref()
   }
 
   onTestModuleEnd({ moduleId }: TestModule): void {
@@ -83,7 +83,7 @@ export default class FailureReporter implements Reporter {
     const hasOtherCause =
       (hasBroken && !this.#isTimeUp) || groupByReason(listSkippedTests(modules)).has(undefined)
     const report: FailureReport = { failures, hasOtherCause, unfinished }
-    writeFileSync(REPORT_PATH, JSON.stringify(report))
+    writeFileSync(this.#reportPath, JSON.stringify(report))
   }
 }
 

@@ -79,15 +79,10 @@ test('a flaky file does not hide a test that is skipped without a reason', async
   expect(await runSuite(skipped, FAILS_ONCE)).toMatchObject({ code: 1, verdicts: FLAKY })
 })
 
-test('a deadline names the files that it leaves out, and hides no earlier failure', async () => {
+test('a deadline ends the suite, and names the files that it leaves out', async () => {
   const endless = "test('takes long', { timeout: 600_000 }, () => new Promise(() => {}))"
-  const wrong = "test('is wrong', () => { throw new Error('wrong') })"
-  const deadline = String(Math.round(Date.now() / 1_000) + 40)
-  const [partial, failed] = await Promise.all([
-    runSuiteUntil(deadline, [PASSES, endless]),
-    runSuiteUntil(deadline, [wrong, endless]),
-  ])
-  expect(partial).toMatchObject({ code: 79, verdicts: 'NO TIME for 1 files: b.test.js\n' })
-  expect(failed.code).toBe(1)
-  expect(failed.verdicts).toContain('FAIL   a.test.js > is wrong')
+  expect(await runSuiteUntil('1', [endless, endless])).toMatchObject({
+    code: 79,
+    verdicts: 'NO TIME for 2 files: a.test.js, b.test.js\n',
+  })
 })

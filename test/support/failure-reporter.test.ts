@@ -1,0 +1,33 @@
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { TestModule, TestSpecification } from 'vitest/node'
+import FailureReporter from './failure-reporter.ts'
+
+function failedModule(moduleId: string): TestModule {
+  const children = { allSuites: () => [], allTests: () => [] }
+  return { moduleId, children, ok: () => false, errors: () => [{ message: 'wrong' }] } as never
+}
+
+test('a file that failed before the deadline counts, and one that the deadline broke does not', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-report-'))
+  const path = join(folder.path, 'report.json')
+  vi.useFakeTimers({ now: 0 })
+  vi.stubEnv('TESTS_FAILURE_REPORT', path).stubEnv('TESTS_DEADLINE', '60')
+  onTestFinished(() => void vi.useRealTimers().unstubAllEnvs())
+  const [early, late] = [failedModule('early'), failedModule('late')]
+  const reporter = new FailureReporter()
+  reporter.onTestRunStart([early, late] as unknown as TestSpecification[])
+  reporter.onTestModuleQueued()
+  vi.advanceTimersByTime(59_000)
+  reporter.onTestModuleEnd(early)
+  vi.advanceTimersByTime(1_000)
+  reporter.onTestModuleEnd(late)
+  reporter.onTestRunEnd([early, late], [{ VITEST_TEST_PATH: 'late' }], 'interrupted')
+  expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({
+    failures: [{ path: 'early', test: '', error: 'wrong' }],
+    hasOtherCause: false,
+    unfinished: ['late'],
+  })
+})

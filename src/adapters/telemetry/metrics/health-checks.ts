@@ -1,7 +1,7 @@
 import { findConflicts, rolesOf } from '../../../core/registry/roles.ts'
 import type { ProbeStats } from '../../../engine/health/probe-driver.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
-import { serviceLabels, type Scrape } from './services.ts'
+import { serviceLabels, type Scrape, type ServiceLabels } from './services.ts'
 
 /** Maximum number of series for certificates. Those that expire first are reported. */
 const CERTIFICATE_SERIES_MAX = 1_000

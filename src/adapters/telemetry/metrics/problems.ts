@@ -8,7 +8,13 @@ import { ALERT_SEVERITIES, type GeneralAlert } from '../../../core/problems/kind
 import { areaOf, PROBLEM_KINDS, type ProblemArea } from '../../../core/problems/problem-codes.ts'
 import type { Problem } from '../../../core/problems/problems.ts'
 import type { MetricCollectors, MetricRow } from './collectors.ts'
-import { HIDDEN, namespaceLabel, serviceLabels, type Scrape } from './services.ts'
+import {
+  HIDDEN,
+  namespaceLabel,
+  serviceLabels,
+  type Scrape,
+  type ServiceLabels,
+} from './services.ts'
 
 /** The number of settings or zones that one problem contributes to the labels. */
 const SUBJECTS_MAX = 10
@@ -25,7 +31,7 @@ interface Affected {
   readonly problem: Problem
   readonly subject: string
   readonly member?: string
-  readonly service?: readonly [namespace: string, group: string, name: string]
+  readonly service?: ServiceLabels
   /** The service with the name of its namespace, for a sentence. */
   readonly serviceText?: string
 }

@@ -16,10 +16,9 @@ export interface Scrape {
   readonly selection: ServiceSelection
 }
 
-export function serviceLabels(
-  { mayName }: Scrape,
-  ref: ServiceRef,
-): readonly [namespace: string, group: string, service: string] {
+export type ServiceLabels = readonly [namespace: string, group: string, service: string]
+
+export function serviceLabels({ mayName }: Scrape, ref: ServiceRef): ServiceLabels {
   const { namespace, group, name } = ref
   return mayName(ref) ? [namespace, group, name] : [namespace, HIDDEN, HIDDEN]
 }

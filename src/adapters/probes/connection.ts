@@ -46,7 +46,19 @@ export interface DatabaseAttempt extends ProbeAttempt {
   watchHost(): void
 }
 
-/** The connection of one health check. It reports exactly one result, unless it is aborted. */
+/**
+ * The connection of one health check. It reports exactly one result, unless it is aborted. The ways
+ * to end a check differ only in what becomes of the socket:
+ *
+ * - `finish` and `fail` close it at once.
+ * - `end` says goodbye first, for a database that would log an aborted connection.
+ * - `handOver` leaves it to the probe, as the TCP check needs to wait for a greeting of MySQL.
+ * - `keep` passes it on with the result, as a held connection of an HTTP check.
+ * - `abort` closes it after a timeout, and returns the result instead of reporting it.
+ *
+ * `settle` and `awaitRest` fix the result earlier, so that what follows can no longer fail the
+ * check. Each also starts a timer, so that what follows cannot delay the result for long.
+ */
 export class ProbeConnection implements DatabaseAttempt {
   /** True if the check must end with the result that it passes to `settle`. */
   readonly skipsOptionalQueries: boolean

@@ -1,3 +1,8 @@
+/**
+ * Changes settings files without losing their comments and layout. No TOML library can do that, so
+ * this replaces, removes and adds pieces of the text. It then parses the result, and refuses it
+ * unless it differs from the original by exactly the requested changes.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -6,7 +11,7 @@ import { invalid } from '../../kernel/errors.ts'
 import { asObject, isObject } from '../../kernel/json.ts'
 import { dropInDirectory, listDropIns } from './files.ts'
 import { oldKeyOf } from './old-keys.ts'
-import { locateValues } from './toml-positions.ts'
+import { locateValues, type Span } from './toml-positions.ts'
 import { parseToml } from './toml.ts'
 
 /** Maps a setting key such as `cluster.members` to its new value in TOML syntax. */
@@ -86,7 +91,7 @@ export function editSettings(path: string, text: string, edits: SettingChanges):
 
 function edit(text: string, key: string, value: string | undefined): string {
   const span = locateValues(text).get(key)
-  if (value !== undefined && span !== undefined && span.from < span.to) {
+  if (value !== undefined && span !== undefined && !isHeader(span)) {
     return text.slice(0, span.from) + value + text.slice(span.to)
   }
   // A table may have a header of its own, such as `[dns.forward_zones]`.
@@ -94,37 +99,63 @@ function edit(text: string, key: string, value: string | undefined): string {
   return value === undefined ? rest : add(rest, key, value)
 }
 
+/** A table's header has no value, so its span is empty, and lies at the header's end. */
+function isHeader({ from, to }: Span): boolean {
+  return from === to
+}
+
 /** Removes the lines that set `key` or a key below it. */
 function remove(text: string, key: string): string {
   let rest = text
-  for (;;) {
-    const [, span] =
-      [...locateValues(rest)].find(([path]) => `${path}.`.startsWith(`${key}.`)) ?? []
-    if (span === undefined) return rest
-    const end = rest.indexOf('\n', span.to)
-    const from = rest.lastIndexOf('\n', span.from - 1) + 1
-    let to = end === -1 ? rest.length : end + 1
+  // Each removal moves the text after it, so the next key is located anew.
+  for (let span = findBelow(rest, key); span !== undefined; span = findBelow(rest, key)) {
+    const from = startOfLine(rest, span.from)
+    const nextLine = startOfNextLine(rest, span.to)
     // Without its header, the keys of a table would belong to the previous table.
-    if (span.from === span.to) to += /^[ \t]*\[/m.exec(rest.slice(to))?.index ?? rest.length
+    const to = isHeader(span) ? startOfNextTable(rest, nextLine) : nextLine
     rest = rest.slice(0, from) + rest.slice(to)
   }
+  return rest
 }
 
+/** Returns the span of the first entry that is `key`, or a key below it. */
+function findBelow(text: string, key: string): Span | undefined {
+  const [, span] = [...locateValues(text)].find(([path]) => `${path}.`.startsWith(`${key}.`)) ?? []
+  return span
+}
+
+function startOfLine(text: string, offset: number): number {
+  return text.lastIndexOf('\n', offset - 1) + 1
+}
+
+function startOfNextLine(text: string, offset: number): number {
+  const end = text.indexOf('\n', offset)
+  return end === -1 ? text.length : end + 1
+}
+
+/** Returns the start of the next line with a table's header, or else the end of the text. */
+function startOfNextTable(text: string, offset: number): number {
+  const header = /^[ \t]*\[/m.exec(text.slice(offset))
+  return header === null ? text.length : offset + header.index
+}
+
+/**
+ * Adds a setting in place of its commented-out line, or else directly below the header of its
+ * section. A missing section is added at the end of the file.
+ */
 function add(text: string, key: string, value: string): string {
-  const at = key.lastIndexOf('.')
-  const section = key.slice(0, at)
-  const name = key.slice(at + 1)
-  const spans = locateValues(text)
-  const header = spans.get(section)
-  if (header === undefined)
-    return `${text.trimEnd()}\n\n[${section}]\n${name} = ${value}\n`.trimStart()
-  const before = text.slice(0, header.to)
-  const after = text.slice(header.to)
-  const end = /^\[/m.exec(after)?.index ?? after.length
-  const inside = after.slice(0, end)
-  const replaced = inside.replace(new RegExp(`^# ?${name} = .*$`, 'm'), () => `${name} = ${value}`)
-  const added = replaced === inside ? `\n${name} = ${value}${inside}` : replaced
-  return before + added + after.slice(end)
+  const section = key.slice(0, key.lastIndexOf('.'))
+  const name = key.slice(section.length + 1)
+  const line = `${name} = ${value}`
+  const header = locateValues(text).get(section)
+  if (header === undefined) return `${text.trimEnd()}\n\n[${section}]\n${line}\n`.trimStart()
+  const end = startOfNextTable(text, header.to)
+  const body = text.slice(header.to, end)
+  const commentedOut = new RegExp(`^# ?${name} = .*$`, 'm')
+  const edited = commentedOut.test(body)
+    ? body.replace(commentedOut, () => line)
+    : `\n${line}${body}`
+  return text.slice(0, header.to) + edited + text.slice(end)
 }
 
 /**

@@ -30,11 +30,9 @@ export interface DeliveryKey {
   readonly end?: string | undefined
 }
 
-/**
- * A member's delivery status for a notification: delivered (`said`), in flight (`busy`) or not sent
- * (`no`).
- */
-const STATUSES = ['said', 'busy', 'no'] as const
+/** What a member can say about a notification, with the words that peers exchange for it. */
+export const STATUS = { delivered: 'said', delivering: 'busy', undelivered: 'no' } as const
+const STATUSES = Object.values(STATUS)
 export type DeliveryStatus = (typeof STATUSES)[number]
 
 // Members exchange these messages as JSON, and may run different versions.
@@ -74,7 +72,7 @@ export function encodeDeliveryStatuses(statuses: readonly DeliveryStatus[]): str
 
 export function decodeDeliveryStatuses(text: string): readonly DeliveryStatus[] {
   return asStrings(parseJson(text)).map(
-    (value) => STATUSES.find((status) => status === value) ?? 'no',
+    (value) => STATUSES.find((status) => status === value) ?? STATUS.undelivered,
   )
 }
 

@@ -3,6 +3,7 @@ import { NOTIFICATION_BATCH_MAX } from '../../core/notify/outbox.ts'
 import {
   decodeDeliveryStatuses,
   encodeDeliveryMessage,
+  STATUS,
   type DeliveryKey,
   type DeliveryStatus,
 } from '../../core/notify/delivery-log.ts'
@@ -22,11 +23,14 @@ interface CoordinatorDeps {
 /** The local sender whose deliveries are coordinated with peers. */
 interface CoordinatedSender {
   readonly name: string
-  readonly markOf: (notification: EventNotification) => DeliveryKey
+  readonly deliveryKeyOf: (notification: EventNotification) => DeliveryKey
   readonly onDelivered: (delivered: readonly EventNotification[]) => void
 }
 
-/** Coordinates one webhook's deliveries with other members to avoid duplicates. */
+/**
+ * Keeps several members from delivering the same notification to one webhook. Before a delivery, a
+ * member asks its peers whether one has delivered it, or is about to. Afterwards, it tells them.
+ */
 export class DeliveryCoordinator {
   readonly #deps: CoordinatorDeps
   readonly #sender: CoordinatedSender
@@ -48,10 +52,14 @@ export class DeliveryCoordinator {
     await Promise.all(toBatches(notifications).map(broadcast))
   }
 
+  /** Members' clocks differ, so a message gives each event's time relative to its sending. */
   #encode(notifications: readonly EventNotification[], isAnnouncement: boolean): string {
     const now = this.#deps.clock.now()
     const aged = notifications.map((notification) =>
-      shiftNotification(notification, this.#sender.markOf(notification).at - now - notification.at),
+      shiftNotification(
+        notification,
+        this.#sender.deliveryKeyOf(notification).at - now - notification.at,
+      ),
     )
     const by = this.#deps.queries?.self ?? ''
     return encodeDeliveryMessage({
@@ -83,9 +91,9 @@ export class DeliveryCoordinator {
     const statuses = replies.answers.map(decodeDeliveryStatuses)
     const isAnywhere = (status: DeliveryStatus, i: number): boolean =>
       statuses.some((reply) => reply[i] === status)
-    const delivered = notifications.filter((_, i) => isAnywhere('said', i))
+    const delivered = notifications.filter((_, i) => isAnywhere(STATUS.delivered, i))
     this.#sender.onDelivered(delivered)
-    return delivered.length === 0 && !notifications.some((_, i) => isAnywhere('busy', i))
+    return delivered.length === 0 && !notifications.some((_, i) => isAnywhere(STATUS.delivering, i))
   }
 }
 

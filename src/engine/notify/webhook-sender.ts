@@ -19,6 +19,7 @@ import {
   isSameDelivery,
   deliveryKeyOf,
   DeliveryLog,
+  STATUS,
   type DeliveryKey,
   type DeliveryStatus,
 } from '../../core/notify/delivery-log.ts'
@@ -46,6 +47,19 @@ const FAILOVER_MS = 30_000
 export const WEBHOOK_DISABLED_MESSAGE =
   'the webhook is disabled because its secret_file or ca cannot be read'
 
+/**
+ * What a sender is doing. It does one thing at a time, and returns to `idle` after each round.
+ *
+ * - `claiming`: it wants to deliver, and asks its peers whether one has done so or is doing so.
+ * - `posting`: no peer has objected, and its request to the webhook is under way.
+ * - `syncing`: it exchanges with its peers what has been delivered, and claims nothing. That
+ *   follows its own delivery, and recurs while another member is the one to deliver.
+ *
+ * A peer that asks is told to wait during `posting`. If two members are `claiming` at once, the one
+ * whose name sorts first tells the other to wait.
+ */
+type Phase = 'idle' | 'claiming' | 'posting' | 'syncing'
+
 export interface WebhookSenderDeps {
   readonly webhooks: Webhooks
   readonly clock: Pick<EngineClock, 'now' | 'wall'>
@@ -71,7 +85,7 @@ export class WebhookSender {
    * Cache of each pending notification's deduplication key. A query from a peer is compared with
    * thousands of these keys, so they are computed only once.
    */
-  readonly #marks = new WeakMap<EventNotification, DeliveryKey>()
+  readonly #deliveryKeys = new WeakMap<EventNotification, DeliveryKey>()
   /**
    * Deduplication keys of notifications that this member learned of from a peer. They prevent a
    * duplicate if this member later observes the same event itself.
@@ -80,10 +94,7 @@ export class WebhookSender {
   readonly #start: number
   #webhook: WebhookConfig
   #accepts: ReturnType<typeof eventFilter>
-  #isBusy = false
-  /** Whether this member is querying its peers before a delivery. */
-  #isQuerying = false
-  #isPosting = false
+  #phase: Phase = 'idle'
   /**
    * The time until which the webhook's `Retry-After` header forbids another request. Other members
    * must not take over before then.
@@ -114,7 +125,7 @@ export class WebhookSender {
     this.#store = new OutboxStore(deps.copy, webhook.name, restored)
     this.#coordinator = new DeliveryCoordinator(deps, {
       name: webhook.name,
-      markOf: (notification) => this.#markOf(notification),
+      deliveryKeyOf: (notification) => this.#deliveryKeyOf(notification),
       onDelivered: (delivered) => this.onDelivered(delivered),
     })
     const now = deps.clock.now()
@@ -196,18 +207,18 @@ export class WebhookSender {
    * stuck for `rank * FAILOVER_MS`.
    */
   tick(rank: number): void {
-    if (this.#isBusy || this.#outbox.waiting === 0) return
+    if (this.#phase !== 'idle' || this.#outbox.waiting === 0) return
     const now = this.#deps.clock.now()
     const mayDeliver =
       this.#webhook.isOff !== true && now - this.#stalledSince >= rank * FAILOVER_MS
     // A chat message has a few names and a count, so one message can cover everything.
     const max = this.#webhook.template === 'json' ? NOTIFICATION_BATCH_MAX : OUTBOX_SIZE_MAX
     const batch = mayDeliver ? this.#outbox.nextBatch(now, max) : undefined
-    if (batch !== undefined) void this.#runExclusive(() => this.#send(batch))
+    if (batch !== undefined) void this.#runRound('claiming', () => this.#send(batch))
     else if (!mayDeliver && now >= this.#queryAt) {
       this.#queryAt = now + this.#queryMs
       this.#queryMs = Math.min(QUERY_MAX_MS, 2 * this.#queryMs)
-      void this.#runExclusive(() =>
+      void this.#runRound('syncing', () =>
         this.#coordinator.checkUndelivered(
           this.#outbox.notifications.slice(0, NOTIFICATION_BATCH_MAX),
         ),
@@ -223,30 +234,30 @@ export class WebhookSender {
     notifications: readonly EventNotification[],
     peer: string,
   ): readonly DeliveryStatus[] {
-    // If two members query simultaneously, the one whose name sorts first delivers.
-    const isFirst = this.#isQuerying && (this.#deps.queries?.self ?? '') < peer
+    const isFirst = (this.#deps.queries?.self ?? '') < peer
+    const hasClaim = this.#phase === 'posting' || (this.#phase === 'claiming' && isFirst)
     const isThrottled = this.#deps.clock.now() < this.#throttledUntil
     // The same event may be queued several times while the webhook is failing.
-    const held = Map.groupBy(this.#pendingMarks(), ({ key }) => key)
+    const held = Map.groupBy(this.#pendingKeys(), ({ key }) => key)
     return notifications.map((notification) => {
-      const mark = this.#markOf(notification)
-      if (this.#delivered.has(mark)) return 'said'
-      const matching = held.get(mark.key) ?? []
-      if (!matching.some((other) => isSameDelivery(other, mark))) this.#adopt(notification)
-      if (isThrottled) return 'busy'
-      return (this.#isPosting || isFirst) && matching.length > 0 ? 'busy' : 'no'
+      const delivery = this.#deliveryKeyOf(notification)
+      if (this.#delivered.has(delivery)) return STATUS.delivered
+      const matching = held.get(delivery.key) ?? []
+      if (!matching.some((other) => isSameDelivery(other, delivery))) this.#adopt(notification)
+      if (isThrottled) return STATUS.delivering
+      return hasClaim && matching.length > 0 ? STATUS.delivering : STATUS.undelivered
     })
   }
 
   /** Records notifications as delivered by any member and removes them from the outbox. */
   onDelivered(notifications: readonly EventNotification[]): void {
     if (notifications.length > 0) this.#stalledSince = this.#deps.clock.now()
-    const marks = notifications.map((notification) => this.#markOf(notification))
-    this.#delivered.add(marks)
-    const keys = new Set(marks.map(({ key }) => key))
+    const deliveries = notifications.map((notification) => this.#deliveryKeyOf(notification))
+    this.#delivered.add(deliveries)
+    const keys = new Set(deliveries.map(({ key }) => key))
     const isDelivered = (notification: EventNotification): boolean => {
-      const mark = this.#markOf(notification)
-      return keys.has(mark.key) && this.#delivered.has(mark)
+      const delivery = this.#deliveryKeyOf(notification)
+      return keys.has(delivery.key) && this.#delivered.has(delivery)
     }
     const delivered = new Set(this.#outbox.notifications.filter(isDelivered))
     this.#outbox.remove(delivered)
@@ -260,18 +271,18 @@ export class WebhookSender {
     if (dropped !== undefined) this.#store.remove([dropped])
   }
 
-  #pendingMarks(): readonly DeliveryKey[] {
-    return this.#outbox.notifications.map((notification) => this.#markOf(notification))
+  #pendingKeys(): readonly DeliveryKey[] {
+    return this.#outbox.notifications.map((notification) => this.#deliveryKeyOf(notification))
   }
 
-  #markOf(notification: EventNotification): DeliveryKey {
-    const cached = this.#marks.get(notification)
+  #deliveryKeyOf(notification: EventNotification): DeliveryKey {
+    const cached = this.#deliveryKeys.get(notification)
     if (cached !== undefined) return cached
     const { clock } = this.#deps
     // Use monotonic time, so that events after a wall-clock reset still count as new.
-    const mark = deliveryKeyOf(notification, notification.at - clock.wall() + clock.now())
-    this.#marks.set(notification, mark)
-    return mark
+    const delivery = deliveryKeyOf(notification, notification.at - clock.wall() + clock.now())
+    this.#deliveryKeys.set(notification, delivery)
+    return delivery
   }
 
   /**
@@ -279,9 +290,9 @@ export class WebhookSender {
    * this member observes the same event later.
    */
   #adopt(notification: EventNotification): void {
-    const mark = this.#markOf(notification)
+    const delivery = this.#deliveryKeyOf(notification)
     this.#enqueue(notification, this.#deps.clock.now())
-    this.#adopted.set(mark.key, mark)
+    this.#adopted.set(delivery.key, delivery)
     evictOldest(this.#adopted, NOTIFICATION_BATCH_MAX)
   }
 
@@ -291,21 +302,21 @@ export class WebhookSender {
    */
   #isDuplicate(notification: EventNotification): boolean {
     if (this.#deps.queries === undefined) return false
-    const mark = this.#markOf(notification)
-    const adopted = this.#adopted.get(mark.key)
-    return this.#delivered.has(mark) || (adopted !== undefined && isSameDelivery(adopted, mark))
+    const delivery = this.#deliveryKeyOf(notification)
+    const adopted = this.#adopted.get(delivery.key)
+    return (
+      this.#delivered.has(delivery) || (adopted !== undefined && isSameDelivery(adopted, delivery))
+    )
   }
 
-  async #runExclusive(work: () => Promise<unknown>): Promise<void> {
-    this.#isBusy = true
+  async #runRound(first: Phase, work: () => Promise<unknown>): Promise<void> {
+    this.#phase = first
     await work()
-    this.#isBusy = false
+    this.#phase = 'idle'
   }
 
   async #send(batch: NotificationBatch): Promise<void> {
-    this.#isQuerying = true
     const areNew = await this.#coordinator.checkUndelivered(batch.notifications)
-    this.#isQuerying = false
     // Any remaining notifications are sent at the next tick.
     if (!areNew) return
     const { webhooks, clock, telemetry } = this.#deps
@@ -314,13 +325,13 @@ export class WebhookSender {
     const id = `msg_${md5([server, this.#start, webhook.name, batch.number].join('\n'))}`
     const { notifications } = batch
     const message = { id, server, consoleUrl, notifications, down: this.#countDown() }
-    this.#isPosting = true
+    this.#phase = 'posting'
     const response = await webhooks.post(
       buildWebhookRequest(webhook, message, clock.wall()),
       webhook.networks,
       webhook,
     )
-    this.#isPosting = false
+    this.#phase = 'syncing'
     const error = deliveryError(webhook, response)
     if (error === undefined) {
       if (this.#outbox.failures > 0) telemetry.event('info', 'notify_works', { hook: webhook.name })
@@ -374,7 +385,7 @@ export class WebhookSender {
   }
 
   #announceDelivered(notifications: readonly EventNotification[]): Promise<void> {
-    this.#delivered.add(notifications.map((notification) => this.#markOf(notification)))
+    this.#delivered.add(notifications.map((notification) => this.#deliveryKeyOf(notification)))
     return this.#coordinator.announce(notifications)
   }
 }

@@ -1,3 +1,20 @@
+/**
+ * Decides whether a secondary gets a stored zone whole, or only the difference to its own copy.
+ *
+ * A secondary states only the serial that it has. That does not say which records it has, because a
+ * restore, a zone file or another primary may have used the same serial for other records. A wrong
+ * difference would corrupt the secondary for good, whereas a whole zone only costs time. So a
+ * secondary gets a difference only if all of this holds:
+ *
+ * 1. The zone's journal has that serial. A journal begins with the zone's first transfer. It lists
+ *    what each later change has replaced, and is deleted at any event other than an ordinary
+ *    change, such as a restore or a jump of the serial. `apply` keeps the journals.
+ * 2. The journal has a receipt for the secondary's address: this server has sent it one of the
+ *    journal's versions. `plan` writes and checks the receipts.
+ * 3. The serial is not in doubt. A serial is in doubt if a deleted journal had it, or if a
+ *    secondary had it before the zone did. This covers two secondaries behind one address, of which
+ *    only one has earned the receipt.
+ */
 import { parseName } from '../name.ts'
 import { PSEUDO_TYPE, TYPE } from '../protocol.ts'
 import { planTransfer, type TransferPlan } from '../transfer/plan.ts'
@@ -33,17 +50,11 @@ export interface TransferClient {
   readonly hasSecondaries: boolean
 }
 
-/**
- * The transfer thread's copy of the stored zones, with a journal for each zone that somebody has
- * transferred. A wrong difference corrupts a secondary for good, so any doubt sends the whole zone.
- */
+/** The transfer thread's copy of the stored zones, with the journals of their transfers. */
 export class TransferredZones {
   readonly #tree = new RecordTree()
   readonly #journals = new Map<string, ZoneJournal>()
-  /**
-   * As `ZONE SERIAL`, the serials that are known to have named other records. They protect
-   * secondaries that share an address, and therefore a journal's receipt.
-   */
+  /** As `ZONE SERIAL`, the serials that may have stood for other records, oldest first. */
   readonly #doubts = new Set<string>()
 
   get served(): readonly ServedZone[] {
@@ -82,7 +93,7 @@ export class TransferredZones {
     this.#journals.delete(apex)
   }
 
-  /** Notes that a secondary has a serial that the zone's current line did not give it. */
+  /** Notes that a secondary may have this serial with other records than the journal's. */
   doubt(apex: string, serial: number): void {
     this.#doubts.add(`${apex} ${serial}`)
     if (this.#doubts.size > DOUBTS_MAX) this.#doubts.delete(this.#doubts.keys().next().value ?? '')
@@ -118,7 +129,7 @@ export class TransferredZones {
     return { result: 'delta', records }
   }
 
-  /** Only ordinary changes continue a line, and each of those raises the serial by one. */
+  /** Only ordinary changes continue a journal, and each of those raises the serial by one. */
   #endBrokenJournals(entries: readonly DnsEntry[]): void {
     const latest = new Map<string, ZoneEntry | undefined>()
     for (const change of entries) {

@@ -16,8 +16,8 @@ interface Receipt {
 }
 
 /**
- * An unbroken line of versions of one zone, and the clients that are known to be on it. A serial
- * alone proves nothing: another primary, a file or a lost store may have used the same number.
+ * The consecutive versions of one zone, and the clients that are known to have one of them.
+ * `transferred-zones.ts` explains when a client may get a difference.
  */
 export class ZoneJournal {
   /** By serial, oldest first, what each version had at the names that the next one changed. */
@@ -57,7 +57,7 @@ export class ZoneJournal {
   findOldSets(client: string, serial: number): SetsByName | undefined {
     const receipt = this.#receipts.get(client)
     if (receipt === undefined || !this.#versions.has(serial)) return undefined
-    // A later version came from this member or from another one, which has the same line.
+    // A later version came from this member or from another one, which has the same versions.
     const isLater = receipt.wasBehind && isNewerSerial(serial, receipt.serial)
     if (serial !== receipt.serial && !isLater) return undefined
     const old = new Map<string, readonly RecordSet[]>()

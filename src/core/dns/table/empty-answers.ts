@@ -31,6 +31,11 @@ export type QueryWatch = () => string | undefined
  * name hashes in shared memory, which all workers write without locks. A name can be overwritten
  * before it is read, and is then noticed at its next query. A flood of random names cannot make
  * another name appear queried, because the whole keyed hash is compared.
+ *
+ * An example: a service loses its last instance, and the main thread calls `watch`, which raises
+ * the epoch to 7. A worker then gives an empty answer for the service's name, and `record` writes
+ * the name's hash and the epoch 7 into the name's slot. The next call of the watch finds both, and
+ * so knows that the query came after the loss. Epochs serve as a clock that costs a worker nothing.
  */
 export class EmptyAnswers {
   readonly #hashes: Int32Array

@@ -35,25 +35,50 @@ export class SecondaryWatch {
   }
 
   isDue({ serial }: ServedZone, now: number): boolean {
-    const { ownSerial, state } = this.report
-    const isOpen = this.#goal !== undefined || state === 'failing' || state === 'silent'
-    const phase = serial === ownSerial ? (isOpen ? 'differing' : 'settled') : 'changed'
-    return now - this.#recordedAt >= PAUSE_MS[phase]
+    return now - this.#recordedAt >= this.#pauseMs(serial)
   }
 
   record(response: SoaResult, own: ServedZone, now: number): void {
     const result = isBuiltInZone(response, own) ? 'absent' : response
     const state = typeof result === 'string' ? result : compare(result, own)
-    // A difference does not end when the secondary's copy expires, or with a lost response.
-    const isUnheard = state === 'silent' || state === 'failing'
-    const last = isUnheard && this.report.state !== 'signing' ? this.report.serial : undefined
-    const serial = typeof result === 'string' ? last : result.serial
-    if (!this.#isWrong(state, serial, own)) this.#goal = undefined
-    else if (this.#goal === undefined || this.#hasReachedGoal(state, serial))
-      this.#goal = { serial: own.serial, since: now }
-    const isLasting = now - (this.#goal?.since ?? now) >= GRACE_MS
+    const serial = typeof result === 'string' ? this.#assumedSerial(result) : result.serial
+    this.#updateGoal(state, serial, own, now)
+    const isLasting = this.#goal !== undefined && now - this.#goal.since >= GRACE_MS
     this.report = { ...this.report, state, serial, ownSerial: own.serial, isLasting }
     this.#recordedAt = now
+  }
+
+  #pauseMs(ownSerial: number): number {
+    if (ownSerial !== this.report.ownSerial) return PAUSE_MS.changed
+    const isSettled = this.#goal === undefined && !isUnheard(this.report.state)
+    return isSettled ? PAUSE_MS.settled : PAUSE_MS.differing
+  }
+
+  /**
+   * Returns the serial of a secondary that has not stated one. It keeps its last serial, so that a
+   * difference does not seem to end when its copy expires, or when a response is lost. A secondary
+   * that signs the zone has serials of its own, which cannot be compared with Cairn's.
+   */
+  #assumedSerial(state: SecondarySerial['state']): number | undefined {
+    return isUnheard(state) && this.report.state !== 'signing' ? this.report.serial : undefined
+  }
+
+  /**
+   * A secondary that is right has no goal. One that is wrong gets the current serial as its goal,
+   * and has `GRACE_MS` to reach it. If it does, but the zone has changed again, it gets a new goal
+   * and a new grace. Otherwise, its goal stays, and its time runs out.
+   */
+  #updateGoal(
+    state: SecondarySerial['state'],
+    serial: number | undefined,
+    own: ServedZone,
+    now: number,
+  ): void {
+    if (!this.#isWrong(state, serial, own)) {
+      this.#goal = undefined
+    } else if (this.#goal === undefined || this.#hasReachedGoal(state, serial)) {
+      this.#goal = { serial: own.serial, since: now }
+    }
   }
 
   /**
@@ -84,6 +109,10 @@ export class SecondaryWatch {
 function isBuiltInZone(response: SoaResult, own: ServedZone): boolean {
   if (typeof response === 'string') return false
   return response.serial <= EMPTY_ZONE_SERIAL_MAX && response.mailbox !== own.mailbox
+}
+
+function isUnheard(state: SecondarySerial['state']): boolean {
+  return state === 'silent' || state === 'failing'
 }
 
 function compare(other: SoaFacts, own: ServedZone): SecondarySerial['state'] {

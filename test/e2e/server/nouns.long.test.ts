@@ -236,6 +236,9 @@ test('instance set keeps a standby, and register says what it replaces', async (
     `set weight to 3 (was 1)\nwarning: the service file of git declares the instance; ${undo}\n`,
   )
   expect(await cairn('instance list shop')).toMatch(/127.0.0.3:80 .* 0% .*standby/)
+  expect(await cairn('instance set shop 127.0.0.3:80 --enabled true')).toContain(
+    'warning: if the service file of git sets enabled for the instance',
+  )
   expect(await cairn('register shop 127.0.0.3:80 --persistent')).toContain('removed standby')
   for (const key of ['ttl=2s', 'check=tcp'])
     expect(await cairn(`service set shop ${key}`)).toContain(undo)

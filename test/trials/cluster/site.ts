@@ -68,6 +68,8 @@ export class Site extends LoggedHosts {
     this.do('a', readRecipe('docs/install/packages.md', 'serve-network'))
     const keyFrom = (script: string): string => /cairn_\S+/.exec(this.do('a', script))?.[0] ?? ''
     this.#keys.apps = keyFrom(readRecipe(PROGRAMS, 'account'))
+    // The Nacos clients share the key, and also read configs.
+    this.do('a', 'cairn role grant apps client@public')
     this.#keys.ops = keyFrom('cairn key add ops')
     for (const name of NAMES) this.do(name, 'cairn health --wait 120')
   }

@@ -28,7 +28,7 @@ export const APPLY_USAGE: CommandUsage<string, ApplyFlag> = defineCommand({
     force: switchFlag('take over instances and policy that conflict with another owner'),
     wait: switchFlag(
       'also wait until every name has a healthy instance, and old instances may be stopped; ' +
-        'fail if a new instance is drained or offline',
+        'fail if a new instance stays unhealthy, or is drained or offline',
     ),
     timeout: valueFlag(
       'SECONDS',

@@ -18,7 +18,6 @@ export const ROOT: URL = new URL('../../', import.meta.url)
 export const PAGES_WITH_TABLES: readonly string[] = [
   'docs/reference/cli.md',
   'docs/reference/metadata.md',
-  'docs/reference/service-files.md',
   'docs/reference/health-checks.md',
   'docs/reference/problems.md',
   'docs/reference/settings.md',

@@ -22,6 +22,7 @@ const ROOT = join(import.meta.dirname, '../../../..')
 const SCHEMA_PATH = 'docs/reference/service-file.schema.json'
 const SCHEMA = asObject(JSON.parse(readFileSync(join(ROOT, SCHEMA_PATH), 'utf8')))
 const MANUAL = readFileSync(join(ROOT, 'docs/reference/service-files.md'), 'utf8')
+const METADATA_PAGE = readFileSync(join(ROOT, 'docs/reference/metadata.md'), 'utf8')
 const isValid = new Ajv({ strictTypes: false }).compile(SCHEMA)
 
 /** The shortest text that passes as a certificate. */
@@ -113,8 +114,10 @@ test('the schema is shipped, accepts the example of the manual, and the manual h
   expect(Array.from(readDocumentation(ROOT), ([path]) => path)).toContain(SCHEMA_PATH)
   const example = parseToml('a.toml', /```toml\n([^]*?)```/.exec(MANUAL)?.[1] ?? '', 'data')
   expect('tables' in example && isValid(example.tables)).toBe(true)
-  for (const name of [...SERVICE_KEYS, ...INSTANCE_KEYS])
-    expect(MANUAL).toContain(`| \`${name}\` |`)
+  const undocumented = [...SERVICE_KEYS, ...INSTANCE_KEYS].filter(
+    (name) => !MANUAL.includes(`| \`${name}\` |`) && !METADATA_PAGE.includes(`| \`dns.${name}\` |`),
+  )
+  expect(undocumented).toEqual([])
 })
 
 const NESTED = [[], ['a=b'], [200], {}, { a: 'b' }, { 'a=b': 5 }, { type: 'tcp' }]

@@ -1,4 +1,5 @@
 import { styleText } from 'node:util'
+import { withoutDefaultGroup } from '../../kernel/default-group.ts'
 
 export interface Screen {
   /** The number of columns, which is infinite in a pipe. */
@@ -43,7 +44,7 @@ export function omitDefaultGroup(
   text: string,
   screen: Screen | undefined = findTerminal(),
 ): string {
-  return screen === undefined ? text : text.replaceAll('DEFAULT_GROUP@@', '')
+  return screen === undefined ? text : withoutDefaultGroup(text)
 }
 
 /** Replaces timestamps with ages and omits the default group. Changes nothing in a pipe. */

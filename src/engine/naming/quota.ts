@@ -13,6 +13,7 @@ import {
 } from '../../core/registry/state.ts'
 import type { ApplyResult } from '../../core/registry/apply-changes.ts'
 import { CairnError, CapacityError } from '../../kernel/errors.ts'
+import { withoutDefaultGroup } from '../../kernel/default-group.ts'
 
 const MIB = 2 ** 20
 
@@ -95,7 +96,7 @@ function instanceLimitError(
   ref: ServiceRef,
   { instancesPerServiceMax: max }: NamingLimits,
 ): CairnError {
-  const subject = `service ${groupedName(ref)}`
+  const subject = describeService(ref)
   return limitError(subject, `${max} instances`, 'naming.instances_per_service_max')
 }
 
@@ -103,7 +104,7 @@ function clusterLimitError(
   ref: ServiceRef,
   { clustersPerServiceMax: max }: NamingLimits,
 ): CairnError {
-  const subject = `service ${groupedName(ref)}`
+  const subject = describeService(ref)
   return limitError(subject, `${max} clusters`, 'naming.clusters_per_service_max')
 }
 
@@ -168,7 +169,7 @@ function checkMetadataGrowth(
   const serviceLength = metadataLengthOf(findService(snapshot, ref))
   if (serviceLength + growth > metadataPerServiceMax) {
     const amount = `${metadataPerServiceMax} characters of metadata`
-    throw limitError(`service ${groupedName(ref)}`, amount, 'naming.metadata_per_service_max')
+    throw limitError(describeService(ref), amount, 'naming.metadata_per_service_max')
   }
 }
 
@@ -208,4 +209,8 @@ function checkServiceQuota(
 
 function limitError(subject: string, amount: string, setting: string): CairnError {
   return new CapacityError(`${subject} has reached the limit of ${amount} (${setting})`)
+}
+
+function describeService(ref: ServiceRef): string {
+  return `service ${withoutDefaultGroup(groupedName(ref))}`
 }

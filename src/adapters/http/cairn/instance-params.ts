@@ -5,13 +5,14 @@ import type { Instance } from '../../../core/registry/instance.ts'
 import { groupedName, type RegistryService, type ServiceRef } from '../../../core/registry/state.ts'
 import { CairnError } from '../../../kernel/errors.ts'
 import { formatAddress } from '../../../kernel/address.ts'
+import { withoutDefaultGroup } from '../../../kernel/default-group.ts'
 
 type InstanceSelector = Pick<InstanceAddress, 'ref' | 'ip' | 'port' | 'cluster'>
 type InstanceLocation = Pick<Instance, 'ip' | 'port' | 'cluster'>
 
 export function instanceNotFound({ ref, ip, port, cluster }: InstanceSelector): CairnError {
   const inCluster = cluster === undefined ? '' : ` in cluster ${cluster}`
-  const service = `${groupedName(ref)} in ${ref.namespace}`
+  const service = `${withoutDefaultGroup(groupedName(ref))} in ${ref.namespace}`
   const message = `${service} has no instance ${formatAddress(ip, port)}${inCluster}`
   return new CairnError('not_found', message)
 }

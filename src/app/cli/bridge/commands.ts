@@ -4,6 +4,7 @@ import { formatJson, formatRows, type OutputRow } from '../format-output.ts'
 import type { CommandContext } from '../command-types.ts'
 import { checkBridge } from './check.ts'
 import type { BridgeArgs } from './usage.ts'
+import { withoutDefaultGroup } from '../../../kernel/default-group.ts'
 
 /** Runs `cairn bridge` and returns the exit code. */
 export function runBridge(args: BridgeArgs, context: CommandContext): Promise<number> {
@@ -60,7 +61,7 @@ async function describeSubscribers(url: string): Promise<string> {
 }
 
 function subscriberRow({ address, agent, namespace, count, services }: SubscriberJson): OutputRow {
-  const names = services.slice(0, 5).map(shortName)
+  const names = services.slice(0, 5).map(withoutDefaultGroup)
   const more = count - names.length
   const all = [...names, ...(more > 0 ? [`${more} more`] : [])].join(', ')
   return {
@@ -69,10 +70,6 @@ function subscriberRow({ address, agent, namespace, count, services }: Subscribe
     namespace,
     'subscribes to': all,
   }
-}
-
-function shortName(grouped: string): string {
-  return grouped.replace(/^DEFAULT_GROUP@@/, '')
 }
 
 function statusRow(bridge: BridgeJson): OutputRow {

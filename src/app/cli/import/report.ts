@@ -1,5 +1,6 @@
 import { CairnError } from '../../../kernel/errors.ts'
 import { formatJson, formatRows, sanitizeForTerminal, type OutputRow } from '../format-output.ts'
+import { omitDefaultGroup } from '../terminal.ts'
 
 export type ImportOutcome = 'created' | 'changed' | 'same' | 'refused'
 
@@ -205,7 +206,8 @@ export class ImportReport {
 }
 
 function formatList(heading: string, items: readonly string[]): string {
-  return items.length === 0 ? '' : `${[heading, ...items.map(sanitizeForTerminal)].join('\n  ')}\n`
+  const lines = items.map((item) => omitDefaultGroup(sanitizeForTerminal(item)))
+  return lines.length === 0 ? '' : `${[heading, ...lines].join('\n  ')}\n`
 }
 
 function formatTable(heading: string, rows: readonly OutputRow[]): string {

@@ -15,8 +15,8 @@ import { CairnError, errorMessage, hasCode } from '../../../kernel/errors.ts'
 import { callRoute } from '../../remote/api-client.ts'
 import { warn } from '../changes.ts'
 import type { ClientCommandContext } from '../command-types.ts'
-import { humanize } from '../terminal.ts'
 import type { InstanceParams, ParamsOf, ServiceParams } from '../../../api/sent-params.ts'
+import { withoutDefaultGroup } from '../../../kernel/default-group.ts'
 
 const SUBJECTS_PER_REQUEST = 1_000
 const POLL_MS = 5_000
@@ -235,5 +235,5 @@ export function isGrace(holder: FreeTimeJson['waitsFor']): boolean {
 }
 
 function describeInstance({ service, ip, port }: FreeTimeJson): string {
-  return `${humanize(service)} ${formatAddress(ip, port)}`
+  return `${withoutDefaultGroup(service)} ${formatAddress(ip, port)}`
 }

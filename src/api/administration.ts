@@ -6,6 +6,8 @@ export interface Me {
   /** True if authentication is disabled. */
   readonly isOpen: boolean
   readonly isAdmin: boolean
+  /** True if the user may read every service that exists now, so that lists leave none out. */
+  readonly seesAllServices?: boolean
   /** True if the user may read at least one DNS record. */
   readonly mayReadRecords?: boolean
   readonly mayWriteRecords?: boolean

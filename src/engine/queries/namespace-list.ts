@@ -44,6 +44,19 @@ export class NamespaceQueries {
     return visible
   }
 
+  /**
+   * Returns true if the caller may read all services of each namespace that has any. This is one
+   * fact about the whole site. An answer for each host would let a caller probe for the addresses
+   * of services that it may not read.
+   */
+  seesAllServices(grant: Grant<ReadOwnAccount>): boolean {
+    if (grant.isAdmin) return true
+    for (const [id, { names }] of this.#deps.registry.snapshot.namespaces) {
+      if (names.size > 0 && createVisibilityFilter(grant, id) !== undefined) return false
+    }
+    return true
+  }
+
   async #describe(
     grant: Grant<ReadOwnAccount>,
     id: NamespaceId,

@@ -158,6 +158,7 @@ async function describeCaller(deps: HttpDeps, grant: Grant<ReadOwnAccount>): Pro
     name: grant.account === ANONYMOUS ? null : grant.account,
     isOpen: deps.accounts.isOpen,
     isAdmin: grant.isAdmin,
+    seesAllServices: deps.namespaceList.seesAllServices(grant),
     namespaces: await deps.namespaceList.list(grant),
     version: grant.isUnprivileged ? null : deps.version,
     server: deps.selfAddress(),

@@ -1,5 +1,5 @@
 import type { Format } from './flags.ts'
-import { formatTerminalTable } from './terminal-table.ts'
+import { formatTerminalTable, isUnremarkable } from './terminal-table.ts'
 import { findTerminal, humanize, paint, wrapText } from './terminal.ts'
 import { CONTROL_CHARACTERS } from '../../kernel/command-line.ts'
 import { isObject, parseJson } from '../../kernel/json.ts'
@@ -101,11 +101,16 @@ function toYamlKey(name: string): string {
   return isPlain ? name : JSON.stringify(name)
 }
 
-/** Formats one object. As a table, it has a line for each value or list item that is not empty. */
+/**
+ * Formats one object. As a table, it has a line for each value or list item that is not empty.
+ * A terminal also omits defaults, except in the first field, which names the object.
+ */
 export function formatObject(fields: object, format: Format): string {
   if (format === 'json') return formatJson(fields)
-  const entries = Object.entries<unknown>({ ...fields })
   const screen = findTerminal()
+  const entries = Object.entries<unknown>({ ...fields }).filter(([name, value], i) => {
+    return screen === undefined || i === 0 || !isUnremarkable(name, String(value))
+  })
   const indent = Math.max(...entries.map(([name]) => name.length)) + 2
   const lines = entries.flatMap(([name, value]) => {
     const label = name.replace(/^md5$|^id$|^./, (first) => first.toUpperCase())

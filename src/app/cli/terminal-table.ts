@@ -7,23 +7,34 @@ export interface Column {
 }
 
 const GAP = '  '
-/** A column is hidden if all its cells are empty or have these values. */
+/** The value that each of these fields has on a site that does not use the field's concept. */
 const DEFAULTS: Readonly<Record<string, string>> = {
   group: 'DEFAULT_GROUP',
   cluster: 'DEFAULT',
   namespace: 'public',
+  kind: 'persistent',
+  subscribers: '0',
 }
+const SCOPE_FIELDS: ReadonlySet<string> = new Set(['group', 'cluster', 'namespace'])
 const STATUS_FIELDS: ReadonlySet<string> = new Set(['status', 'health', 'answered'])
 /** The fields that a narrow terminal omits, in this order. A `show` command or a pipe has them. */
 const OPTIONAL_FIELDS = ['md5', 'dns']
 /** Sentences are wrapped down to this width first. */
 const SENTENCE_WIDTH = 22
 
-/** Formats a table for people. Cells that do not fit are wrapped, but no word is broken. */
+/** Returns true if a value is empty or the field's default, so that a terminal can omit it. */
+export function isUnremarkable(field: string, value: string): boolean {
+  return value === '' || value === DEFAULTS[field]
+}
+
+/**
+ * Formats a table for people. A column is hidden if all its cells are unremarkable. Cells that do
+ * not fit are wrapped, but no word is broken.
+ */
 export function formatTerminalTable(all: readonly Column[], screen: Screen): string {
   let columns = all
     .filter(({ field, cells }, i) => {
-      return i === 0 || cells.some((cell) => cell !== '' && cell !== DEFAULTS[field])
+      return i === 0 || cells.some((cell) => !isUnremarkable(field, cell))
     })
     .map((column, i) => measure(column, i === 0, screen))
   const excess = (): number =>
@@ -57,7 +68,7 @@ function formatRecords(
     const lines: string[] = []
     for (const { field, lines: cells } of rest) {
       const [heading = '', cell = ''] = [cells[0], cells[row + 1]]
-      if (['', '-', DEFAULTS[field]].includes(cell)) continue
+      if (cell === '-' || isUnremarkable(field, cell)) continue
       const pair = `${heading.toLowerCase()}: ${cell}`
       const fits = lines.length > 0 && widthOf(GAP + lines.at(-1) + GAP + pair) <= screen.width
       lines.push(...(fits ? [lines.pop() + GAP + pair] : wrapText(pair, screen.width - GAP.length)))
@@ -67,7 +78,7 @@ function formatRecords(
 }
 
 function isSharedScope({ field, lines }: MeasuredColumn): boolean {
-  return field in DEFAULTS && lines.length > 2 && new Set(lines.slice(1)).size === 1
+  return SCOPE_FIELDS.has(field) && lines.length > 2 && new Set(lines.slice(1)).size === 1
 }
 
 interface MeasuredColumn {

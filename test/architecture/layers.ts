@@ -325,6 +325,7 @@ export const LAYERS: Readonly<Record<string, Layer>> = {
       'src/kernel/address.ts',
       'src/core/auth/weak-passwords.ts',
       'src/kernel/command-line.ts',
+      'src/kernel/default-group.ts',
       'src/kernel/encode-params.ts',
       'src/kernel/error-reasons.ts',
       // The tables from which pages take their options and texts.

@@ -26,13 +26,20 @@ export function PageHeader({ title, trail, note, children }: Props) {
 }
 
 /**
- * Breadcrumb links such as "Configs / DEFAULT_GROUP". The first leads to the list page `page` and
+ * Breadcrumb links such as "Configs / shop". The first leads to the list page `page` and
  * is labelled `text`. The second leads to the same list filtered by the Nacos group `group`.
+ * The default group has no link.
  */
 export function Breadcrumbs({ page, text, group }: Record<'page' | 'text' | 'group', string>) {
   return (
     <>
-      <a href={linkTo([page])}>{text}</a> / <a href={linkTo([page], { group })}>{group}</a>
+      <a href={linkTo([page])}>{text}</a>
+      {group !== 'DEFAULT_GROUP' && (
+        <>
+          {' / '}
+          <a href={linkTo([page], { group })}>{group}</a>
+        </>
+      )}
     </>
   )
 }

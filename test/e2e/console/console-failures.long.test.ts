@@ -240,12 +240,13 @@ describe.skipIf(!HAS_CHROMIUM)('failures in the console (skipped without Chromiu
     })
   })
 
-  test('a user who is no administrator is not told that a host has no instances', async () => {
+  test('a user who cannot read every service is not told that a host has no instances', async () => {
     await browser.visit(`${server().url}/#/hosts/127.0.9.9`, async (page) => {
       await page.getByText('No instance is registered with this address.').waitFor()
       await page.route('**/cairn/v1/me', async (route) => {
         const response = await route.fetch()
-        await route.fulfill({ response, json: { ...(await response.json()), isAdmin: false } })
+        const json = { ...(await response.json()), isAdmin: false, seesAllServices: false }
+        await route.fulfill({ response, json })
       })
       await page.reload()
       await page.getByText('No service that you can read has an instance at this address').waitFor()

@@ -73,8 +73,9 @@ test.skipIf(!HAS_CHROMIUM)(
     await api.register('orders', '127.0.0.1', 80)
     const url = `${server.url}/#/services/DEFAULT_GROUP/orders/clients`
     await browser.visit(url, async (page) => {
+      const firstList = page.waitForResponse(/\/service\/clients/)
       await open(page, url)
-      await page.getByText('No subscribers.').waitFor()
+      await firstList
       using client = new GrpcClient(server.grpc)
       client.setUp({ abilityTable: {} })
       await client.next()

@@ -51,10 +51,10 @@ test.skipIf(!HAS_CHROMIUM)(
         await page.keyboard.press('Enter')
       }
       await lookUp(SPRING_SERVICE)
-      await answer.getByText('order-service in group DEFAULT_GROUP, namespace production').waitFor()
+      await answer.getByText('order-service in namespace production').waitFor()
       await answer.getByText(`NOERROR, from 127.0.0.1:${server().dns}`).waitFor()
       await lookUp(DUBBO_SERVICE)
-      await answer.getByText(':green in group DEFAULT_GROUP, namespace production').waitFor()
+      await answer.getByText(':green in namespace production').waitFor()
       await page.getByRole('link', { name: LONG_GROUP, exact: true }).click()
       await answer.getByText(`:green in group ${LONG_GROUP}, namespace production`).waitFor()
       await lookUp(`${SPRING_SERVICE}.nacos`)

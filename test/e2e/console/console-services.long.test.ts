@@ -116,7 +116,7 @@ test.skipIf(!HAS_CHROMIUM || !HAS_REDIS)(
       await resolves(first.host)
 
       await button(page, 'Delete service').click()
-      await dialog.getByText('2 persistent instances are removed').waitFor()
+      await dialog.getByText('2 instances are removed').waitFor()
       await submit(page, 'Delete')
       await page.getByText('Service db deleted.').waitFor()
     })
@@ -227,6 +227,7 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       const dialog = page.getByRole('dialog')
       await button(page, 'Add instance').click()
       await dialog.getByLabel('IP address or host name').fill('127.0.3.1')
+      await dialog.getByText('More options').click()
       await dialog.getByLabel('Cluster').fill(' ')
       await button(dialog, 'Add').click()
       await dialog.getByText('127.0.3.1:80 is already registered').waitFor()
@@ -303,7 +304,8 @@ describe.skipIf(!HAS_CHROMIUM)('service administration (skipped without Chromium
       await api().call('DELETE', `/nacos/v1/ns/instance?${late}`)
       await page.route('**/cairn/v1/me', async (route) => {
         const response = await route.fetch()
-        await route.fulfill({ response, json: { ...(await response.json()), isAdmin: false } })
+        const json = { ...(await response.json()), isAdmin: false, seesAllServices: false }
+        await route.fulfill({ response, json })
       })
       await page.reload()
       await page.getByText('The host may have others').waitFor()

@@ -1,5 +1,6 @@
 import type { Cause, CauseCode } from '../../../core/dns/explain/causes.ts'
 import { defineTexts } from '../../i18n.ts'
+import { withoutDefaultGroup } from '../../../kernel/default-group.ts'
 
 const RESTRICTED = 'dns.namespace_networks 限定该命名空间只对其他网络可见'
 
@@ -54,9 +55,10 @@ const CAUSES_ZH: Readonly<Record<CauseCode, (subject: string) => string>> = {
 
 /** The server words each cause in English. */
 export const causeTexts = defineTexts(
-  { describe: ({ text }: Cause): string => text },
+  { describe: ({ text }: Cause): string => withoutDefaultGroup(text) },
   {
     describe: ({ code, subject, target }) =>
-      (target === undefined ? '' : `别名的目标 ${target} 没有应答：`) + CAUSES_ZH[code](subject),
+      (target === undefined ? '' : `别名的目标 ${target} 没有应答：`) +
+      CAUSES_ZH[code](withoutDefaultGroup(subject)),
   },
 )

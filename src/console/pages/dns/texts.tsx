@@ -58,7 +58,7 @@ export const dnsTexts = defineTexts(
     isService: 'The name matches a service',
     serviceIs: (service: ComponentChildren, group: string, namespace: string) => (
       <>
-        {service} in group {group}, namespace {namespace}
+        {service} in {group !== 'DEFAULT_GROUP' && `group ${group}, `}namespace {namespace}
       </>
     ),
     eligible: (count: number, all: number) =>
@@ -154,7 +154,7 @@ export const dnsTexts = defineTexts(
     isService: '该域名对应一个服务',
     serviceIs: (service, group, namespace) => (
       <>
-        {service}，分组 {group}，命名空间 {namespace}
+        {service}，{group !== 'DEFAULT_GROUP' && `分组 ${group}，`}命名空间 {namespace}
       </>
     ),
     eligible: (count, all) =>

@@ -37,6 +37,7 @@ import { toastOnError } from '../../components/error-toast.ts'
 import { useFormPreview } from '../../components/preview.ts'
 import { LookupsPanel } from '../callers/caller-panels.tsx'
 import { isIpAddress } from '../config-list/is-ip-address.ts'
+import { usesClusters, usesKinds } from '../../components/used-concepts.ts'
 
 const NO_INSTANCES: HostResponse['instances'] = []
 const POLL_MS = 5_000
@@ -179,8 +180,8 @@ function DrainStatus({ count, instances }: HostResponse) {
   }
   const unconfirmed = silenceWarning(times.find(({ silentMembers }) => silentMembers.length > 0))
   if (unconfirmed !== undefined) return <p class="note warn above">{unconfirmed}</p>
-  // Only an administrator is certain to see every instance on the host.
-  if (me.value?.isAdmin !== true) return <p class="note warn above">{texts.visibleAreOut}</p>
+  if (me.value?.seesAllServices !== true)
+    return <p class="note warn above">{texts.visibleAreOut}</p>
   const undrained = instances.filter(({ drain }) => drain === null).length
   const hasOutage = instances.some(({ leavesNameDown }) => leavesNameDown)
   return (
@@ -194,8 +195,10 @@ function DrainStatus({ count, instances }: HostResponse) {
 
 function InstanceTable({ count, instances }: HostResponse) {
   const texts = hostTexts()
-  if (count === 0)
-    return <p class="empty-page">{me.value?.isAdmin === true ? texts.empty : texts.noneReadable}</p>
+  const seesAll = me.value?.seesAllServices === true
+  if (count === 0) return <p class="empty-page">{seesAll ? texts.empty : texts.noneReadable}</p>
+  const showsCluster = usesClusters(instances)
+  const showsKind = usesKinds(instances)
   return (
     <>
       <VirtualTable
@@ -204,21 +207,27 @@ function InstanceTable({ count, instances }: HostResponse) {
           texts.service,
           [texts.namespace, 'narrow'],
           texts.port,
-          [adminTexts().cluster, 'wide'],
-          [detailTexts().kind, 'wide'],
+          ...(showsCluster ? [[adminTexts().cluster, 'wide'] as const] : []),
+          ...(showsKind ? [[detailTexts().kind, 'wide'] as const] : []),
           serviceTexts().state,
         ]}
         items={instances}
         keyOf={hostRowKey}
         isHigh={() => true}
-        row={(instance) => <Row instance={instance} />}
+        row={(instance) => <Row {...{ instance, showsCluster, showsKind }} />}
       />
       {count > instances.length && <p class="foot">{texts.onlyFirst(instances.length)}</p>}
     </>
   )
 }
 
-function Row({ instance }: { instance: HostInstanceJson }) {
+interface RowProps {
+  readonly instance: HostInstanceJson
+  readonly showsCluster: boolean
+  readonly showsKind: boolean
+}
+
+function Row({ instance, showsCluster, showsKind }: RowProps) {
   const { namespace, group, name, port, cluster, isEphemeral, role, isLast } = instance
   const namespaceName = namespaceLabel(namespace)
   const { copiedFrom } = instance
@@ -239,8 +248,8 @@ function Row({ instance }: { instance: HostInstanceJson }) {
       </td>
       <td class="narrow long quiet">{namespaceName}</td>
       <td class="mono">{port}</td>
-      <td class="wide long quiet">{cluster}</td>
-      <td class="wide quiet nowrap">{isEphemeral ? ephemeral : persistent}</td>
+      {showsCluster && <td class="wide long quiet">{cluster}</td>}
+      {showsKind && <td class="wide quiet nowrap">{isEphemeral ? ephemeral : persistent}</td>}
       <td>
         <StateLabel instance={instance} />
         <FailureNote failure={instance.failure} />

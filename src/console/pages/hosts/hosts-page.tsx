@@ -24,7 +24,7 @@ export function HostsPage({ path: [host] }: { path: readonly string[] }) {
 
 function HostList() {
   const texts = hostTexts()
-  const isAdmin = me.value?.isAdmin === true
+  const seesAll = me.value?.seesAllServices === true
   const search = currentRoute.value.query.get('search') ?? ''
   const query = useQuery('GET /hosts', { search }, ({ subject }) => subject === 'instance')
   // Poll, because change events cover only the selected namespace.
@@ -33,7 +33,7 @@ function HostList() {
     <>
       <PageHeader
         title={texts.title}
-        note={query.value && texts.summary(query.value.count, isAdmin)}
+        note={query.value && texts.summary(query.value.count, seesAll)}
       />
       <div class="stack">
         <RulesPanel />
@@ -46,7 +46,7 @@ function HostList() {
               list.count > 0 ? (
                 <HostTable {...list} />
               ) : (
-                <p class="empty-page">{search === '' ? texts.none(isAdmin) : texts.noMatches}</p>
+                <p class="empty-page">{search === '' ? texts.none(seesAll) : texts.noMatches}</p>
               )
             }
           </QueryResult>

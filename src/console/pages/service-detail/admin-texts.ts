@@ -39,6 +39,7 @@ export const adminTexts = defineTexts(
       `DNS ignores case, so only one of the two services can have the name ${dns}. If you create ` +
       `${name}, either service may be left with a generated name that begins with h--.`,
     createAnyway: 'Create anyway',
+    moreOptions: 'More options',
     group: 'Group',
     followPrimary: 'This is a replicated database: DNS returns only the primary',
     deleteService: 'Delete service',
@@ -47,7 +48,7 @@ export const adminTexts = defineTexts(
       'The settings and metadata of the service are also deleted. ' +
       'The service is recreated if an instance registers again.',
     deleteInstances: (count: number) =>
-      `${plural(count, 'persistent instance is', 'persistent instances are')} removed from DNS ` +
+      `${plural(count, 'instance is', 'instances are')} removed from DNS ` +
       'immediately, without draining.',
     hasLiveInstances:
       'The service has ephemeral or imported instances, which would recreate it. ' +
@@ -56,14 +57,14 @@ export const adminTexts = defineTexts(
     delete: 'Delete',
     serviceDeleted: (name: string) => `Service ${name} deleted.`,
     addInstance: 'Add instance',
-    addTitle: 'Add a persistent instance',
+    addTitle: 'Add an instance',
     addDetail: 'The instance needs no client, and stays registered until you remove it.',
     add: 'Add',
     host: 'IP address or host name',
     port: 'Port',
     cluster: 'Cluster',
     isStandby: 'Standby: DNS returns it only if no other instance is healthy',
-    instanceExists: (address: string) => `${address} is already registered in this cluster.`,
+    instanceExists: (address: string) => `${address} is already registered.`,
     instanceAdded: (address: string) =>
       `${address} added. It stays out of DNS while its first health check is pending.`,
     addedDrained: (address: string) =>
@@ -73,7 +74,8 @@ export const adminTexts = defineTexts(
     graceValue: (seconds: string) => `${seconds} s`,
     graceHint:
       'A drain waits this long if a caller may still keep the address: mainly after an A or AAAA ' +
-      'lookup within that time, or with a Java subscriber.',
+      'lookup within that time.',
+    graceWithSubscribers: 'It also waits if the service has a Java subscriber.',
     threshold: 'Protect threshold',
     thresholdField: 'Protect threshold (0 to 1)',
     thresholdDetail:
@@ -98,33 +100,34 @@ export const adminTexts = defineTexts(
       `DNS 不区分大小写，两个服务中只有一个能使用域名 ${dns}。` +
       `如果创建 ${name}，其中一个服务将只有以 h-- 开头的自动生成的域名。`,
     createAnyway: '仍然创建',
+    moreOptions: '更多选项',
     group: '分组',
     followPrimary: '这是主从数据库：DNS 只返回主库',
     deleteService: '删除服务',
     deleteTitle: (name) => `删除 ${name}？`,
     deleteText: '服务的设置和元数据会一并删除。实例再次注册时会重新创建此服务。',
-    deleteInstances: (count) => `${number(count)} 个持久化实例将不经摘流，立即从 DNS 中移除。`,
+    deleteInstances: (count) => `${number(count)} 个实例将不经摘流，立即从 DNS 中移除。`,
     hasLiveInstances: '此服务有临时实例或导入的实例，它们会重新创建服务。请先停止对应的应用。',
     showCallers: '查看全部调用方',
     delete: '删除',
     serviceDeleted: (name) => `${name} 已删除。`,
     addInstance: '添加实例',
-    addTitle: '添加持久化实例',
-    addDetail: '持久化实例不需要客户端，手动移除前一直保留。',
+    addTitle: '添加实例',
+    addDetail: '该实例不需要客户端，手动移除前一直保留。',
     add: '添加',
     host: 'IP 或主机名',
     port: '端口',
     cluster: '集群',
     isStandby: '备用实例：仅在其他实例均不健康时由 DNS 返回',
-    instanceExists: (address) => `${address} 已在此集群中注册。`,
+    instanceExists: (address) => `${address} 已经注册。`,
     instanceAdded: (address) => `${address} 已添加。等待首次健康检查期间，DNS 不会返回它。`,
     addedDrained: (address) => `${address} 已添加。它处于摘流状态，恢复流量之前不会接收流量。`,
     settings: '设置',
     grace: '宽限期',
     graceValue: (seconds) => `${seconds} 秒`,
     graceHint:
-      '仅当调用方可能仍缓存着地址时，摘流才等待这么久：' +
-      '主要是此时长内有过 A 或 AAAA 查询，或有 Java 订阅者。',
+      '仅当调用方可能仍缓存着地址时，摘流才等待这么久：主要是此时长内有过 A 或 AAAA 查询。',
+    graceWithSubscribers: '服务有 Java 订阅者时也会等待。',
     threshold: '保护阈值',
     thresholdField: '保护阈值（0 到 1）',
     thresholdDetail: '健康实例的比例降到此值时，不健康实例也会被返回，以免压垮剩余的健康实例。',

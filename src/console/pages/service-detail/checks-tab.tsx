@@ -22,6 +22,7 @@ import { RoleSetupNote } from './routing-notes.tsx'
 import { PasswordWarning } from './password-warning.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
 import { sendCheck } from './send-check.ts'
+import { usesClusters } from '../../components/used-concepts.ts'
 
 /** The maximum number of instances whose results are listed. Unhealthy instances come first. */
 const INSTANCES_MAX = 50
@@ -117,7 +118,7 @@ function CheckPanel({ serviceId, service, refetch, stored, onEdit }: PanelProps)
       {cluster === undefined && (
         <div class="foot">
           <span>{texts.appliesTo}</span>
-          {mayWriteServices.value && (
+          {mayWriteServices.value && usesClusters(service.instances) && (
             <Button
               variant="small plain end"
               text={texts.addCluster}

@@ -17,9 +17,7 @@ export function CallersTab({
   return (
     <>
       <CallersPanel query={callers} />
-      <div class="lower">
-        <Subscribers service={service} />
-      </div>
+      <Subscribers service={service} />
     </>
   )
 }
@@ -28,34 +26,37 @@ function Subscribers({ service }: Pick<ServiceTabProps, 'service'>) {
   const texts = tabTexts()
   if (service.users === undefined) return null
   const { clients, isWhole } = service.users
+  if (clients.length === 0 && isWhole) return null
   return (
-    <Panel title={callerTexts().subscribers}>
-      {!isWhole && <p class="note warn within">{texts.incomplete}</p>}
-      {clients.length === 0 ? (
-        <p class="empty-page">{texts.noClients}</p>
-      ) : (
-        <VirtualTable
-          heads={[
-            texts.client,
-            texts.application,
-            texts.clientVersion,
-            [texts.subscribedSince, 'narrow'],
-          ]}
-          items={clients}
-          keyOf={formatInstanceEndpoint}
-          row={({ app, agent, since, reportedIp, ...client }) => (
-            <tr>
-              <td>
-                <Copyable text={formatInstanceEndpoint(client)} />
-                {reportedIp !== undefined && <span class="quiet"> ({reportedIp})</span>}
-              </td>
-              <td>{app}</td>
-              <td class="quiet">{agent}</td>
-              <td class="narrow quiet">{since !== null && <Time at={since} withClock />}</td>
-            </tr>
-          )}
-        />
-      )}
-    </Panel>
+    <div class="lower">
+      <Panel title={callerTexts().subscribers}>
+        {!isWhole && <p class="note warn within">{texts.incomplete}</p>}
+        {clients.length === 0 ? (
+          <p class="empty-page">{texts.noClients}</p>
+        ) : (
+          <VirtualTable
+            heads={[
+              texts.client,
+              texts.application,
+              texts.clientVersion,
+              [texts.subscribedSince, 'narrow'],
+            ]}
+            items={clients}
+            keyOf={formatInstanceEndpoint}
+            row={({ app, agent, since, reportedIp, ...client }) => (
+              <tr>
+                <td>
+                  <Copyable text={formatInstanceEndpoint(client)} />
+                  {reportedIp !== undefined && <span class="quiet"> ({reportedIp})</span>}
+                </td>
+                <td>{app}</td>
+                <td class="quiet">{agent}</td>
+                <td class="narrow quiet">{since !== null && <Time at={since} withClock />}</td>
+              </tr>
+            )}
+          />
+        )}
+      </Panel>
+    </div>
   )
 }

@@ -1,3 +1,5 @@
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
 import { FormField } from '../../components/form-dialog.tsx'
 import { adminTexts } from './admin-texts.ts'
 
@@ -60,5 +62,23 @@ export function ThresholdField({ value }: { value: number }) {
       />
       <p class="field-hint">{texts.thresholdDetail}</p>
     </>
+  )
+}
+
+/** Folds away the fields that most sites leave at their defaults. The form still submits them. */
+export function MoreOptions(props: { startsOpen: boolean; children: ComponentChildren }) {
+  // Data that arrives while the dialog is open must not fold a field away.
+  const [isOpen, setOpen] = useState(props.startsOpen)
+  return (
+    <details
+      class="field-group"
+      open={isOpen}
+      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
+      // The browser cannot point out an invalid field that is hidden.
+      onInvalidCapture={({ currentTarget }) => (currentTarget.open = true)}
+    >
+      <summary>{adminTexts().moreOptions}</summary>
+      {props.children}
+    </details>
   )
 }

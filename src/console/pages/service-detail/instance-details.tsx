@@ -15,6 +15,7 @@ import {
 import { describeOverride } from './override-note.tsx'
 import { findSharedOwner, instanceOwners, OwnerMark } from './owners.tsx'
 import { serviceTexts, tabTexts } from './texts.tsx'
+import { usesClusters, usesKinds } from '../../components/used-concepts.ts'
 
 const POLL_MS = 3_000
 const ROLE_VARIANTS = { primary: 'good', replica: '', superseded: 'bad', contested: 'bad' } as const
@@ -66,8 +67,12 @@ export function InstanceDetails(props: Props & { serviceId: ServiceIdParams }) {
   const pairs = Object.entries(metadata)
   return (
     <dl class="properties">
-      <Property name={adminTexts().cluster}>{cluster}</Property>
-      <Property name={texts.kind}>{isEphemeral ? texts.ephemeral : texts.persistent}</Property>
+      {usesClusters(service.instances) && (
+        <Property name={adminTexts().cluster}>{cluster}</Property>
+      )}
+      {usesKinds(service.instances) && (
+        <Property name={texts.kind}>{isEphemeral ? texts.ephemeral : texts.persistent}</Property>
+      )}
       <Property name={texts.role}>{role && <RoleTag role={role} />}</Property>
       <Property name={texts.client}>{describeClient(instance)}</Property>
       <Property name={texts.lastHeartbeat}>{heardAt && <Time at={heardAt} seconds />}</Property>

@@ -6,13 +6,14 @@ import { FormDialog, FormField, type FormValues } from '../../components/form-di
 import { toast } from '../../foundation/toast.tsx'
 import { adminTexts } from './admin-texts.ts'
 import { confirmAndDeleteService } from './delete-service.ts'
-import { CheckboxField } from './form-fields.tsx'
+import { CheckboxField, MoreOptions } from './form-fields.tsx'
 import { formatInstanceEndpoint, type ServiceTabProps } from './instance-params.ts'
 import { filledPairs, hasDuplicateKeys, PairsEditor, type Pair } from './pairs-editor.tsx'
 import { metadataTexts, serviceTexts } from './texts.tsx'
 import { confirmAndSend } from '../../components/guard.ts'
 import { previewChange } from './preview-change.ts'
 import { unchecked } from '../../../kernel/encode-params.ts'
+import { usesClusters } from '../../components/used-concepts.ts'
 
 /** The buttons in the header of a service's page. */
 export function ServiceActions(props: ServiceTabProps) {
@@ -86,6 +87,9 @@ function AddInstanceDialog(props: ServiceTabProps & { onClose: () => void }) {
       {!service.usesRoles && (
         <CheckboxField label={texts.isStandby} checked={isStandby} onChange={setStandby} />
       )}
+      <MoreOptions startsOpen={usesClusters(service.instances)}>
+        <FormField label={texts.cluster} name="cluster" required defaultValue="DEFAULT" />
+      </MoreOptions>
     </FormDialog>
   )
 }
@@ -113,7 +117,6 @@ function InstanceFields({ port }: { port: number | undefined }) {
         max={65_535}
         defaultValue={String(port ?? '')}
       />
-      <FormField label={texts.cluster} name="cluster" required defaultValue="DEFAULT" />
       <FormField
         label={serviceTexts().weight}
         name="weight"

@@ -58,7 +58,8 @@ export function SettingsPanel(props: ServiceTabProps) {
 /** Shows what holds up a drain: the minimum of healthy instances, and the grace. */
 function DrainLimits({ service }: ServiceTabProps) {
   const texts = adminTexts()
-  const { metadata, graceMs } = service
+  const { metadata, graceMs, users } = service
+  const hasSubscribers = (users?.clients.length ?? 0) > 0
   const mark = (name: string) => <OwnerMark owners={policyOwners(service, (key) => key === name)} />
   return (
     <>
@@ -72,7 +73,9 @@ function DrainLimits({ service }: ServiceTabProps) {
           <dd>
             {texts.graceValue(number(graceMs / 1_000))} {mark('grace')}
           </dd>
-          <dd class="field-hint">{texts.graceHint}</dd>
+          <dd class="field-hint">
+            {texts.graceHint} {hasSubscribers && texts.graceWithSubscribers}
+          </dd>
         </>
       )}
     </>

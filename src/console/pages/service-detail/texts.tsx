@@ -65,7 +65,7 @@ export const serviceTexts = defineTexts(
     isOnline: (address: string) => `${address} is online.`,
     isUnhealthy: (cause: string) => `It is unhealthy: ${cause}.`,
     removed: (address: string) => `${address} removed.`,
-    none: 'No instances registered. Add a persistent instance, or register one with:',
+    none: 'No instances registered. Add one here, or register one with:',
     needsRoleCheck:
       'DNS selects by database role, and returns nothing until a MySQL, PostgreSQL or Redis ' +
       'check reads the roles.',
@@ -141,7 +141,7 @@ export const serviceTexts = defineTexts(
     isOnline: (address) => `${address} 已上线。`,
     isUnhealthy: (cause) => `该实例不健康：${cause}。`,
     removed: (address) => `${address} 已移除。`,
-    none: '暂无实例。可以添加持久化实例，或运行以下命令注册：',
+    none: '暂无实例。可以在此添加实例，或运行以下命令注册：',
     needsRoleCheck:
       'DNS 按数据库角色选择实例。配置 MySQL、PostgreSQL 或 Redis 检查之前不会返回实例。',
     noPrimary: '没有可用的主库，DNS 不返回任何地址。',

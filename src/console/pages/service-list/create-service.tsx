@@ -7,7 +7,12 @@ import { CancelledError } from '../../components/error-toast.ts'
 import { FormDialog, FormField, type FormValues } from '../../components/form-dialog.tsx'
 import { deferredGoTo, namespaceId } from '../../foundation/router.ts'
 import { adminTexts } from '../service-detail/admin-texts.ts'
-import { CheckboxField, SelectField, ThresholdField } from '../service-detail/form-fields.tsx'
+import {
+  CheckboxField,
+  MoreOptions,
+  SelectField,
+  ThresholdField,
+} from '../service-detail/form-fields.tsx'
 import { PRIMARY_ROUTE } from '../service-detail/routing-form.ts'
 import { serviceTexts } from '../service-detail/texts.tsx'
 import { CheckFields } from '../service-detail/check-fields.tsx'
@@ -25,21 +30,23 @@ import { formatAddress, splitHostAndPort } from '../../../kernel/address.ts'
 import { confirmPreview, sendGuarded } from '../../components/guard.ts'
 import { previewChange } from '../service-detail/preview-change.ts'
 import { unchecked } from '../../../kernel/encode-params.ts'
+import { usesGroups } from '../../components/used-concepts.ts'
+import type { ServiceSummaryJson } from '../../../api/services.ts'
 
 const EXAMPLE = '10.0.0.7:8080, 10.0.0.8:8080'
 
 /** A button and dialog that create a service and open its page. */
-export function CreateService() {
+export function CreateService({ services }: { services: readonly ServiceSummaryJson[] }) {
   const [isOpen, setOpen] = useState(false)
   return (
     <>
       <Button variant="main" text={adminTexts().createService} onClick={() => setOpen(true)} />
-      {isOpen && <CreateDialog onClose={() => setOpen(false)} />}
+      {isOpen && <CreateDialog showsGroup={usesGroups(services)} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
-function CreateDialog({ onClose }: { onClose: () => void }) {
+function CreateDialog({ showsGroup, onClose }: { showsGroup: boolean; onClose: () => void }) {
   const texts = adminTexts()
   const [isDatabase, setDatabase] = useState(false)
   const [form, setForm] = useState(() => toCheckForm(null))
@@ -87,8 +94,10 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
       <NewCheck form={form} onChange={setForm} usesRoles={isDatabase} />
       <CheckboxField label={texts.followPrimary} checked={isDatabase} onChange={setDatabase} />
       {isDatabase && <p class="quiet">{serviceTexts().noPromotion}</p>}
-      <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
       <ThresholdField value={0} />
+      <MoreOptions startsOpen={showsGroup}>
+        <FormField label={texts.group} name="group" {...rules} defaultValue="DEFAULT_GROUP" />
+      </MoreOptions>
     </FormDialog>
   )
 }

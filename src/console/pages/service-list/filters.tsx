@@ -5,6 +5,7 @@ import { Filter } from '../../components/filter.tsx'
 import { number } from '../../i18n.ts'
 import { STATE_FILTERS, matchesStateFilter } from './sort-and-filter.ts'
 import { servicesTexts } from './texts.ts'
+import { usesGroups } from '../../components/used-concepts.ts'
 
 /** The search, state and group filters of the service list, stored in the URL. */
 export function ServiceFilters({ services }: { services: readonly ServiceSummaryJson[] }) {
@@ -35,13 +36,15 @@ export function ServiceFilters({ services }: { services: readonly ServiceSummary
         onSelect={(option) => updateRouteQuery({ state: option })}
         textOf={textOf}
       />
-      <Select
-        label={texts.group}
-        none={texts.allGroups}
-        all={groups}
-        value={group}
-        onSelect={(option) => updateRouteQuery({ group: option })}
-      />
+      {(group !== '' || usesGroups(services)) && (
+        <Select
+          label={texts.group}
+          none={texts.allGroups}
+          all={groups}
+          value={group}
+          onSelect={(option) => updateRouteQuery({ group: option })}
+        />
+      )}
     </div>
   )
 }

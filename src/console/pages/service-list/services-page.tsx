@@ -45,6 +45,7 @@ export function ServicesPage() {
     { namespaceId: namespaceId.value, search: query.get('search') ?? '' },
     ({ subject }) => subject === 'instance' || subject === 'service',
   )
+  const services = result.value?.services ?? []
   const texts = servicesTexts()
   return (
     <>
@@ -58,12 +59,12 @@ export function ServicesPage() {
           <a class="button phone-only" href={linkTo(['hosts'])}>
             {shellTexts().hosts}
           </a>
-          {mayWriteServices.value && <CreateService />}
+          {mayWriteServices.value && <CreateService services={services} />}
         </div>
       </PageHeader>
       <OutagesElsewhere />
       <section class="panel">
-        <ServiceFilters services={result.value?.services ?? []} />
+        <ServiceFilters services={services} />
         <QueryResult query={result}>{(list) => <List {...list} />}</QueryResult>
       </section>
     </>
@@ -102,6 +103,8 @@ function List({ count, services }: ServiceListResponse) {
       selected.has(key) ? selected.difference(new Set([key])) : new Set([...selected, key]),
     )
   }
+  // A member knows only its own subscribers. The service's page lists all.
+  const showsClients = !isClustered.value && services.some(({ clients }) => clients > 0)
   if (rows.length === 0) return <EmptyState isEmpty={services.length === 0} />
   return (
     <>
@@ -116,16 +119,16 @@ function List({ count, services }: ServiceListResponse) {
             sortableHeading(column, 'name', texts.service),
             sortableHeading(column, '', texts.health),
             [texts.nameInDns, 'narrow'],
-            // A member knows only its own subscribers. The service's page lists all.
-            ...(isClustered.value
-              ? []
-              : [sortableHeading(column, 'clients', texts.clients, 'num wide')]),
+            ...(showsClients
+              ? [sortableHeading(column, 'clients', texts.clients, 'num wide')]
+              : []),
           ]}
           items={rows}
           keyOf={keyOf}
           row={(row) => (
             <Row
               row={row}
+              showsClients={showsClients}
               isSelected={selected.has(keyOf(row))}
               onSelect={() => toggle(keyOf(row))}
             />
@@ -150,11 +153,12 @@ function List({ count, services }: ServiceListResponse) {
 
 interface RowProps {
   readonly row: ServiceSummaryJson
+  readonly showsClients: boolean
   readonly isSelected: boolean
   readonly onSelect: () => void
 }
 
-function Row({ row, isSelected, onSelect }: RowProps) {
+function Row({ row, showsClients, isSelected, onSelect }: RowProps) {
   const { group, name, dns, clients, canary, ...counts } = row
   return (
     <tr>
@@ -182,7 +186,7 @@ function Row({ row, isSelected, onSelect }: RowProps) {
       <td class="narrow">
         <Copyable text={dns} />
       </td>
-      {!isClustered.value && (
+      {showsClients && (
         <td class="num wide">{clients === 0 ? <span class="faint">0</span> : number(clients)}</td>
       )}
     </tr>

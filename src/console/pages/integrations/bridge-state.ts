@@ -1,5 +1,6 @@
 import type { BridgeJson } from '../../../api/bridges.ts'
 import { integrationsTexts } from './texts.ts'
+import { withoutDefaultGroup } from '../../../kernel/default-group.ts'
 
 /** `unknown` means that the member that runs the bridge did not report its status. */
 export type BridgeState = 'connected' | 'incomplete' | 'disconnected' | 'unknown'
@@ -21,7 +22,7 @@ export function describeBridgeErrors(bridge: BridgeJson): readonly string[] {
       .map(({ namespace, reason }) => texts.namespaceError(namespace, reason ?? texts.noResponse)),
     ...(namesFault === null ? [] : [texts.listError(namesFault)]),
     ...faults.map(({ namespace, service, reason }) =>
-      texts.namespaceError(namespace, `${service}: ${reason}`),
+      texts.namespaceError(namespace, `${withoutDefaultGroup(service)}: ${reason}`),
     ),
     ...configFaults.map(texts.configError),
     ...(leftOut > 0 ? [texts.leftOut(leftOut)] : []),

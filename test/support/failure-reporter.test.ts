@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import type { TestModule, TestSpecification } from 'vitest/node'
+import type { TestCase, TestModule, TestSpecification } from 'vitest/node'
 import FailureReporter from './failure-reporter.ts'
 
 function failedModule(moduleId: string): TestModule {
@@ -10,7 +10,12 @@ function failedModule(moduleId: string): TestModule {
   return { moduleId, children, ok: () => false, errors: () => [{ message: 'wrong' }] } as never
 }
 
-test('a file that failed before the deadline counts, and one that the deadline broke does not', () => {
+function failedTest(module: TestModule, fullName: string): TestCase {
+  const result = () => ({ state: 'failed', errors: [{ message: 'wrong' }] })
+  return { module, fullName, result } as never
+}
+
+test('what failed before the deadline counts, and what the deadline broke does not', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'cairn-report-'))
   const path = join(folder.path, 'report.json')
   vi.useFakeTimers({ now: 0 })
@@ -22,11 +27,16 @@ test('a file that failed before the deadline counts, and one that the deadline b
   reporter.onTestModuleQueued()
   vi.advanceTimersByTime(59_000)
   reporter.onTestModuleEnd(early)
+  reporter.onTestCaseResult(failedTest(late, 'before'))
   vi.advanceTimersByTime(1_000)
+  reporter.onTestCaseResult(failedTest(late, 'after'))
   reporter.onTestModuleEnd(late)
   reporter.onTestRunEnd([early, late], [{ VITEST_TEST_PATH: 'late' }], 'interrupted')
   expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({
-    failures: [{ path: 'early', test: '', error: 'wrong' }],
+    failures: [
+      { path: 'early', test: '', error: 'wrong' },
+      { path: 'late', test: 'before', error: 'wrong' },
+    ],
     hasOtherCause: false,
     unfinished: ['late'],
   })

@@ -1,6 +1,13 @@
 import { writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
-import type { Reporter, TestModule, TestRunEndReason, TestSpecification, Vitest } from 'vitest/node'
+import type {
+  Reporter,
+  TestCase,
+  TestModule,
+  TestRunEndReason,
+  TestSpecification,
+  Vitest,
+} from 'vitest/node'
 import { groupByReason } from './expected-skips.ts'
 import SkipReporter, { listSkippedTests } from './skip-reporter.ts'
 
@@ -26,16 +33,21 @@ interface RunError {
   readonly VITEST_TEST_PATH?: string
 }
 
+const CANCEL_AGAIN_MS = 15_000
+
 /**
  * A Vitest reporter that writes a `FailureReport` for `run-suite.ts`, and names the skipped tests.
- * Cancelling a run skips or breaks the tests that are running, so it judges only the files that
- * ended before the deadline.
+ * Cancelling a run skips or breaks the tests that are running. After a deadline, it therefore
+ * judges only the files, the tests and the errors that had ended before it.
  */
 export default class FailureReporter implements Reporter {
   readonly #unfinished = new Set<string>()
   #vitest: Vitest | undefined
   #timer: NodeJS.Timeout | undefined
-  #isTimeUp = false
+  /** The tests that have failed before the deadline. Their files may still have been running. */
+  readonly #failedInTime: Failure[] = []
+  /** The errors outside all tests up to the deadline. Undefined until the deadline. */
+  #errorsInTime: readonly RunError[] | undefined
   readonly #reportPath = process.env['TESTS_FAILURE_REPORT'] ?? ''
   /** The Unix time in seconds at which the run is cancelled, or empty for a complete run. */
   readonly #deadline = process.env['TESTS_DEADLINE'] ?? ''
@@ -52,36 +64,47 @@ export default class FailureReporter implements Reporter {
   onTestModuleQueued(): void {
     if (this.#deadline === '') return
     const cancel = (): void => {
-      this.#isTimeUp = true
+      this.#errorsInTime ??= [...(this.#vitest?.state.getUnhandledErrors() ?? [])] as RunError[]
       void this.#vitest?.cancelCurrentRun('keyboard-input')
+      // A worker that is just starting misses the cancellation. A second one ends it by force.
+      setTimeout(cancel, CANCEL_AGAIN_MS).unref()
     }
     const leftMs = Number(this.#deadline) * 1_000 - Date.now()
     this.#timer ??= setTimeout(cancel, Math.max(0, leftMs)).unref()
   }
 
+  onTestCaseResult(test: TestCase): void {
+    const { state, errors } = test.result()
+    if (state !== 'failed' || this.#errorsInTime !== undefined) return
+    this.#failedInTime.push(failureOf(test.module.moduleId, test.fullName, errors[0]))
+  }
+
   onTestModuleEnd({ moduleId }: TestModule): void {
-    if (!this.#isTimeUp) this.#unfinished.delete(moduleId)
+    if (this.#errorsInTime === undefined) this.#unfinished.delete(moduleId)
   }
 
   onTestRunEnd(
     allModules: readonly TestModule[],
-    unhandled: readonly RunError[],
+    allErrors: readonly RunError[],
     reason: TestRunEndReason,
   ): void {
-    const unfinished = this.#isTimeUp ? [...this.#unfinished] : []
+    const isTimeUp = this.#errorsInTime !== undefined
+    const unhandled = this.#errorsInTime ?? allErrors
+    const unfinished = isTimeUp ? [...this.#unfinished] : []
     const modules = allModules.filter(({ moduleId }) => !unfinished.includes(moduleId))
     new SkipReporter().onTestRunEnd(modules)
     const failures = [
       ...modules.flatMap(listFailures),
+      ...this.#failedInTime.filter(({ path }) => unfinished.includes(path)),
       ...unhandled.flatMap((error) => {
         const path = error.VITEST_TEST_PATH
-        return path === undefined || unfinished.includes(path) ? [] : [failureOf(path, '', error)]
+        return path === undefined ? [] : [failureOf(path, '', error)]
       }),
     ]
-    const hasBroken =
-      reason === 'interrupted' || unhandled.some((error) => error.VITEST_TEST_PATH === undefined)
     const hasOtherCause =
-      (hasBroken && !this.#isTimeUp) || groupByReason(listSkippedTests(modules)).has(undefined)
+      (reason === 'interrupted' && !isTimeUp) ||
+      unhandled.some((error) => error.VITEST_TEST_PATH === undefined) ||
+      groupByReason(listSkippedTests(modules)).has(undefined)
     const report: FailureReport = { failures, hasOtherCause, unfinished }
     writeFileSync(this.#reportPath, JSON.stringify(report))
   }

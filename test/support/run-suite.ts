@@ -76,7 +76,8 @@ function runSuite(): number {
     record(second.hasPassed ? 'FLAKY' : 'FAIL', firstFailures)
     hasFailed ||= !second.hasPassed
   }
-  return hasFailed ? 1 : EXIT_FLAKY
+  if (hasFailed) return 1
+  return unfinished.length > 0 ? EXIT_PARTIAL : EXIT_FLAKY
 }
 
 process.exitCode = runSuite()

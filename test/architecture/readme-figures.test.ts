@@ -6,7 +6,8 @@ const SOURCES = [
   'A at saturation',
   'From a zone file, 10,000 per second',
   'Forwarded, 1,000 per second',
-  'HTTP checks of 2,000 instances',
+  'TCP checks of 2,000 instances',
+  'Registration, 1,000 per second',
   'Memory with all names in zone files',
   'Memory under those registrations',
 ]
@@ -15,6 +16,8 @@ const FIGURE = /[\d.]+(?: MiB| µs|%)/
 const LOSSES = [
   [/^Crash, HTTP/, [1], [2]],
   [/^Crash, HTTP/, [3], [4]],
+  [/^Crash, TCP/, [1], [2]],
+  [/^Crash, TCP/, [3], [4]],
   [/^Lost host.* adjacent/, [1], [2]],
   [/^Lost host.* scattered/, [1], [2]],
   [/^Lost host/, [3], [4]],
@@ -22,6 +25,7 @@ const LOSSES = [
 ] as const
 const REACTIONS = [
   'Out after a crash, HTTP check',
+  'Out after a crash, TCP check',
   'Out after a hang, HTTP check',
   'Back after a crash, HTTP check',
 ]

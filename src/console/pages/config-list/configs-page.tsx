@@ -27,6 +27,7 @@ import {
   configSortColumn,
 } from './sort-and-filter.ts'
 import { configsTexts } from './texts.ts'
+import { usesGroups } from '../../components/used-concepts.ts'
 
 /** The most configs that the server returns in a list. */
 const LISTED_MAX = 10_000
@@ -91,8 +92,12 @@ function filterOptionsOf(configs: readonly ConfigRow[]): FilterOptions {
 function Filters({ options }: { options: FilterOptions }) {
   const texts = configsTexts()
   const filters = configFiltersOf(currentRoute.value.query)
+  const isUsed = (name: keyof FilterOptions): boolean =>
+    name === 'group'
+      ? usesGroups(options.group.map((group) => ({ group })))
+      : options[name].length > 0
   const names = (['group', 'app', 'tag'] as const).filter(
-    (name) => name === 'group' || options[name].length > 0 || filters[name] !== '',
+    (name) => isUsed(name) || filters[name] !== '',
   )
   return (
     <div class="filters config-filters">

@@ -15,7 +15,7 @@ groups:
       - record: cairn:no_quorum
         expr: |
           max by (job) (cairn_store_reachable) == 0
-            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
+            unless on (job) cairn_problem_delay_seconds{problem=~"data_lost|etcd_full"}
       # Most members cannot reach this one. The value is the number of further failures tolerated.
       - record: cairn:member_down
         expr: |
@@ -353,7 +353,7 @@ groups:
         # It stays silent for a member that is cut off from its peers too, if CairnMemberDead is critical.
         expr: |
           cairn:cut_off
-            unless on (job) cairn_cluster_problems{problem=~"data_lost|etcd_full"} > 0
+            unless on (job) cairn_problem_delay_seconds{problem=~"data_lost|etcd_full"}
             unless on (job, instance) (cairn_cluster_problems{problem="member_down"} > 0 and on (job) cairn:member_down == 0
               and on (job, instance) cairn_cluster_problems{problem="no_quorum"} > 0)
         for: 1m
@@ -673,22 +673,33 @@ groups:
       # A problem with the scope "job" is one alert, however many members report it.
       - record: cairn:problem_delay
         expr: |
-          max by (job, area, problem, severity, member, subject, namespace, group, service) (cairn_problem_delay_seconds{scope="job"})
-            or max by (job, instance, area, problem, severity, subject) (cairn_problem_delay_seconds{scope="server"})
+          max by (job, problem_area, problem, severity, subject, namespace, group, service) (cairn_problem_delay_seconds{problem_area="service"})
+            or max by (job, problem_area, problem, severity, subject, member) (cairn_problem_delay_seconds{problem_area="cluster"})
+            or max by (job, problem_area, problem, severity, subject) (cairn_problem_delay_seconds{problem_area="server", problem_scope="job"})
+            or max by (job, problem_area, problem, severity, subject, instance) (cairn_problem_delay_seconds{problem_scope="server"})
       # The time since which each problem has been present. It replaces "for", which is fixed for a rule.
+      # It starts again if Prometheus has been stopped for over five minutes.
       - record: cairn:problem_since
         expr: cairn:problem_since and cairn:problem_delay or 0 * cairn:problem_delay + time()
       - alert: CairnServiceProblem
-        expr: time() - cairn:problem_since{area="service"} >= cairn:problem_delay
-        annotations: &problem
+        expr: time() - cairn:problem_since{problem_area="service"} >= cairn:problem_delay
+        annotations:
           summary: >-
-            {{ with printf "cairn_problem_delay_seconds{job=%q,problem=%q,member=%q,subject=%q,namespace=%q,group=%q,service=%q}"
-            $labels.job $labels.problem $labels.member $labels.subject $labels.namespace $labels.group $labels.service | query }}
-            {{- . | first | label "summary" | reReplaceAll "{job}" $labels.job | reReplaceAll "{instance}" $labels.instance }}{{ end }}
+            {{ printf "cairn_problem_delay_seconds{job=%q,problem=%q,subject=%q,namespace=%q,group=%q,service=%q}"
+            $labels.job $labels.problem $labels.subject $labels.namespace $labels.group $labels.service | query
+            | first | label "summary" | reReplaceAll "{job}" $labels.job }}
           runbook_url: docs/operations/alerts.md#{{ $labels.problem }}
       - alert: CairnServerProblem
-        expr: time() - cairn:problem_since{area="server"} >= cairn:problem_delay
-        annotations: *problem
+        expr: time() - cairn:problem_since{problem_area="server"} >= cairn:problem_delay
+        annotations:
+          summary: >-
+            {{ printf "cairn_problem_delay_seconds{job=%q,problem=%q,subject=%q}" $labels.job $labels.problem $labels.subject | query
+            | first | label "summary" | reReplaceAll "{job}" $labels.job | reReplaceAll "{instance}" $labels.instance }}
+          runbook_url: docs/operations/alerts.md#{{ $labels.problem }}
       - alert: CairnClusterProblem
-        expr: time() - cairn:problem_since{area="cluster"} >= cairn:problem_delay
-        annotations: *problem
+        expr: time() - cairn:problem_since{problem_area="cluster"} >= cairn:problem_delay
+        annotations:
+          summary: >-
+            {{ printf "cairn_problem_delay_seconds{job=%q,problem=%q,subject=%q,member=%q}" $labels.job $labels.problem $labels.subject $labels.member | query
+            | first | label "summary" | reReplaceAll "{job}" $labels.job }}
+          runbook_url: docs/operations/alerts.md#{{ $labels.problem }}

@@ -10,7 +10,17 @@ import { makeDirectory } from '../support/server.ts'
 import { ALERT_CASES, degraded, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
 import { PAY_LABELS, present, PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
 
-const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES]
+/** A site's own labels on its scrape targets change neither the number of alerts nor their text. */
+const WITH_TARGET_LABELS = PROBLEM_ALERT_CASES.filter(({ entry }) => {
+  return entry === 'disk_low' || entry === 'etcd_full'
+}).map((each) => {
+  const label = (line: string, room: string): string =>
+    line.replace(/\}(?= \d+$)/, `,area="east",group="${room}"}`)
+  const rooms = each.entry === 'disk_low' ? ['a'] : ['a', 'b']
+  const firing = rooms.flatMap((room) => reportedBy(room, each.firing).map((it) => label(it, room)))
+  return { ...each, firing }
+})
+const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES, ...WITH_TARGET_LABELS]
 const RUNBOOK = 'https://wiki.example.com/alerts'
 const SHIPPED = new URL('../../grafana/alerts/', import.meta.url)
 const rules = readFileSync(new URL('cairn.rules.yml', SHIPPED), 'utf8')
@@ -214,6 +224,11 @@ const INCIDENTS: readonly (readonly [string, readonly string[], ...string[]])[] 
     'etcd has lost its data',
     [...NO_WRITES, ...(await present('data_lost'))],
     'CairnClusterProblem critical',
+  ],
+  [
+    'the etcd of servers that do not describe their problems is full',
+    [...NO_WRITES, `${problem('etcd_full')} 1`],
+    'CairnNoMajority critical',
   ],
   ['a problem has paused within its delay', await present('disk_low', '1x6 stale 1x9')],
   [

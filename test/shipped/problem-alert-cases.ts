@@ -79,7 +79,7 @@ async function toCase(
   const unitSeconds = alert.for.endsWith('h') ? 3_600 : alert.for.endsWith('m') ? 60 : 1
   const minute = Math.ceil((Number.parseInt(alert.for, 10) * unitSeconds) / 60)
   const named = SAMPLES.filter(({ placeholder }) => alert.summary.includes(placeholder))
-  const own = `severity="${severity}",problem="${code}",area="${areaOf(code)}"`
+  const own = `severity="${severity}",problem="${code}",problem_area="${areaOf(code)}"`
   return {
     alert: AREA_ALERTS[areaOf(code)],
     entry: code,

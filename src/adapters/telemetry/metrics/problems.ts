@@ -69,7 +69,7 @@ export function declareProblemMetrics({ gauge }: MetricCollectors<ProblemSources
   )
   gauge(
     'cairn_service_problems',
-    '1 for each service that a failed host or a rejected login in cairn status affects.',
+    '1 for each service that a problem in cairn status affects.',
     (sources) =>
       withoutRepeats(
         listAffected(sources, 'service').map(({ problem, subject, service = [] }) => {
@@ -90,9 +90,10 @@ export function declareProblemMetrics({ gauge }: MetricCollectors<ProblemSources
       return withoutRepeats(areas.flatMap((area) => listAffected(sources, area)).flatMap(alertRows))
     },
     'problem',
-    'area',
+    // Sites often give their scrape targets labels such as `area`, which would replace these.
+    'problem_area',
     'severity',
-    'scope',
+    'problem_scope',
     'summary',
     'member',
     'subject',

@@ -172,3 +172,11 @@ test.each([
   expect(code).toBe(1)
   expect(await cairn(operator, `apply ${file} --wait`)).toMatchObject({ code: 0 })
 })
+
+test('host undrain --wait names an instance that was unhealthy before the drain', async () => {
+  await http.text(`POST ${INSTANCE.replace('web', 'old')}10.0.0.1&healthy=false`)
+  await cairn(operator, 'host drain 10.0.0.1')
+  await http.text('PUT /nacos/v1/ns/instance/beat?serviceName=web&port=80&ip=10.0.0.1')
+  const { code, stderr } = await cairn(operator, 'host undrain 10.0.0.1 --wait --timeout 5s')
+  expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: old .* is unhealthy; .*\n$/)])
+})

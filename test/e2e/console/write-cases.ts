@@ -82,7 +82,7 @@ export const PREPARATION: readonly Request[] = [
 ]
 
 const nothing: Step = async () => {}
-const awaitUndo: Step = (page) => page.getByRole('button', { name: 'Undo' }).waitFor()
+const awaitUndo: Step = (page) => page.getByRole('button', { name: 'Undo', exact: true }).waitFor()
 
 /** Clicks the buttons with these names in turn. */
 function press(...names: readonly (string | RegExp)[]): Step {

@@ -10,17 +10,12 @@ import { makeDirectory } from '../support/server.ts'
 import { ALERT_CASES, degraded, membersUp, onMembers, ownProblem, problem } from './alert-cases.ts'
 import { PAY_LABELS, present, PROBLEM_ALERT_CASES } from './problem-alert-cases.ts'
 
-/** A site's own labels on its scrape targets change neither the number of alerts nor their text. */
-const WITH_TARGET_LABELS = PROBLEM_ALERT_CASES.filter(({ entry }) => {
-  return entry === 'disk_low' || entry === 'etcd_full'
-}).map((each) => {
-  const label = (line: string, room: string): string =>
-    line.replace(/\}(?= \d+$)/, `,area="east",group="${room}"}`)
-  const rooms = each.entry === 'disk_low' ? ['a'] : ['a', 'b']
-  const firing = rooms.flatMap((room) => reportedBy(room, each.firing).map((it) => label(it, room)))
-  return { ...each, firing }
-})
-const CASES = [...ALERT_CASES, ...PROBLEM_ALERT_CASES, ...WITH_TARGET_LABELS]
+const CASES = [
+  ...ALERT_CASES,
+  ...PROBLEM_ALERT_CASES,
+  withTargetLabels('disk_low', ['a']),
+  withTargetLabels('etcd_full', ['a', 'b']),
+]
 const RUNBOOK = 'https://wiki.example.com/alerts'
 const SHIPPED = new URL('../../grafana/alerts/', import.meta.url)
 const rules = readFileSync(new URL('cairn.rules.yml', SHIPPED), 'utf8')
@@ -57,6 +52,17 @@ function alone(member: string, peers: readonly string[]): readonly string[] {
       `cairn_peer_connections{${own},peer="${peer}"} 0`,
     ]),
   ]
+}
+
+/** A site's own labels on its scrape targets change neither the number of alerts nor their text. */
+function withTargetLabels(code: string, members: readonly string[]) {
+  const plain = PROBLEM_ALERT_CASES.find(({ entry }) => entry === code) ?? expect.unreachable(code)
+  const firing = members.flatMap((member) =>
+    reportedBy(member, plain.firing).map((line) => {
+      return line.replace(/\}(?= \d+$)/, `,area="east",group="room-${member}"}`)
+    }),
+  )
+  return { ...plain, firing }
 }
 
 function reportedBy(member: string, series: readonly string[]): readonly string[] {
@@ -373,7 +379,7 @@ test('the Alertmanager example names only alerts and problems that exist', () =>
   const codes = [...example.matchAll(/problem =~? "?([\w|]+)/g)].flatMap(([, list = '']) =>
     list.split('|'),
   )
-  const labelled = CASES.map(({ labels = '' }) => labelsOf(labels)['problem'])
+  const labelled = new Set(CASES.map(({ labels = '' }) => labelsOf(labels)['problem']))
   expect(codes).toContain('no_quorum')
-  expect(codes.filter((code) => !labelled.includes(code))).toEqual([])
+  expect(codes.filter((code) => !labelled.has(code))).toEqual([])
 })

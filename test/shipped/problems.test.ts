@@ -45,6 +45,12 @@ function severityOfRule(name: string): string | undefined {
   return new RegExp(`alert: ${name.toLowerCase()}\n[^]*?severity: ('.+'|\\w+)`).exec(rules)?.[1]
 }
 
+/** Accepts the name of a rule, or the code of a problem without a rule of its own. */
+function severityOf(alert: string): string | undefined {
+  if (!(alert in PROBLEM_KINDS)) return severityOfRule(alert)
+  return ALERT_SEVERITIES[PROBLEM_KINDS[alert as ProblemCode].severity as ProblemSeverity]
+}
+
 /** The source of the files that report problems. */
 const detections = globSync('src/{core,engine,app/server}/**/*.ts', {
   cwd: new URL('../..', import.meta.url),
@@ -89,10 +95,6 @@ describe.each(Object.entries(PROBLEM_KINDS))('%s', (code, { effect, alert, sever
 
 test('each reason of a name that needs a person is as urgent as its alert', () => {
   const needs = Object.values(REASON_ALERTS).filter((row) => row !== undefined)
-  const severityOf = (alert: string) =>
-    alert in PROBLEM_KINDS
-      ? ALERT_SEVERITIES[PROBLEM_KINDS[alert as ProblemCode].severity as ProblemSeverity]
-      : severityOfRule(alert)
   expect(needs.map(({ alert }) => `${alert} ${severityOf(alert)}`)).toEqual(
     needs.map(({ alert, severity }) => `${alert} ${ALERT_SEVERITIES[severity]}`),
   )

@@ -11,8 +11,8 @@ function failedModule(moduleId: string): TestModule {
 }
 
 function failedTest(module: TestModule, fullName: string): TestCase {
-  const result = () => ({ state: 'failed', errors: [{ message: 'wrong' }] })
-  return { module, fullName, result } as never
+  const result = { state: 'failed', errors: [{ message: 'wrong' }] }
+  return { module, fullName, result: () => result } as never
 }
 
 test('what failed before the deadline counts, and what the deadline broke does not', () => {

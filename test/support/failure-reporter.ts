@@ -43,7 +43,7 @@ const CANCEL_AGAIN_MS = 15_000
 export default class FailureReporter implements Reporter {
   readonly #unfinished = new Set<string>()
   #vitest: Vitest | undefined
-  #timer: NodeJS.Timeout | undefined
+  #hasTimer = false
   /** The tests that have failed before the deadline. Their files may still have been running. */
   readonly #failedInTime: Failure[] = []
   /** The errors outside all tests up to the deadline. Undefined until the deadline. */
@@ -62,7 +62,8 @@ export default class FailureReporter implements Reporter {
 
   /** Vitest forgets a cancellation that comes before the first file, so the timer starts here. */
   onTestModuleQueued(): void {
-    if (this.#deadline === '') return
+    if (this.#deadline === '' || this.#hasTimer) return
+    this.#hasTimer = true
     const cancel = (): void => {
       this.#errorsInTime ??= [...(this.#vitest?.state.getUnhandledErrors() ?? [])] as RunError[]
       void this.#vitest?.cancelCurrentRun('keyboard-input')
@@ -70,7 +71,7 @@ export default class FailureReporter implements Reporter {
       setTimeout(cancel, CANCEL_AGAIN_MS).unref()
     }
     const leftMs = Number(this.#deadline) * 1_000 - Date.now()
-    this.#timer ??= setTimeout(cancel, Math.max(0, leftMs)).unref()
+    setTimeout(cancel, Math.max(0, leftMs)).unref()
   }
 
   onTestCaseResult(test: TestCase): void {

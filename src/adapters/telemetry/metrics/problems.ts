@@ -18,6 +18,7 @@ import {
 
 /** The number of settings or zones that one problem contributes to the labels. */
 const SUBJECTS_MAX = 10
+const NO_SERVICE: ServiceLabels = ['', '', '']
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3_600 }
 
 export interface ProblemSources {
@@ -72,8 +73,9 @@ export function declareProblemMetrics({ gauge }: MetricCollectors<ProblemSources
     '1 for each service that a problem in cairn status affects.',
     (sources) =>
       withoutRepeats(
-        listAffected(sources, 'service').map(({ problem, subject, service = [] }) => {
-          return [problem.code, subject, ...service, 1]
+        listAffected(sources, 'service').map(({ problem, subject, service = NO_SERVICE }) => {
+          const [namespace, group, name] = service
+          return [problem.code, subject, namespace, group, name, 1]
         }),
       ),
     'problem',
@@ -146,7 +148,7 @@ function absentCodes(area: ProblemArea, found: readonly Affected[]): readonly st
  * `job` and `instance`, so their placeholders stay in the summary.
  */
 function alertRows(affected: Affected): readonly MetricRow[] {
-  const { problem, member = '', subject, service, serviceText = '' } = affected
+  const { problem, member = '', subject, service = NO_SERVICE, serviceText = '' } = affected
   const { alert } = PROBLEM_KINDS[problem.code]
   if (typeof alert === 'string') return []
   const names = (label: string): boolean => alert.summary.includes(`{${label}}`)
@@ -159,7 +161,7 @@ function alertRows(affected: Affected): readonly MetricRow[] {
     alert.summary.replaceAll(/\{(\w+)\}/g, (all, label: string) => texts[label] ?? all),
     names('member') ? member : '',
     names('subject') ? subject : '',
-    ...(names('service') && service !== undefined ? service : ['', '', '']),
+    ...(names('service') ? service : NO_SERVICE),
   ]
   return [[...labels, delaySeconds(alert)]]
 }

@@ -161,7 +161,8 @@ async function call(user: string, route: string, query: object, json?: object) {
   const search = new URLSearchParams({ ...query }).toString()
   const response = await sendRequest(`${server.url}${path}?${search}`, {
     method,
-    headers: { authorization: `Bearer ${keys.get(user)}` },
+    // On a busy host, the server can close an idle connection just as a request is sent on it.
+    headers: { authorization: `Bearer ${keys.get(user)}`, connection: 'close' },
     ...(json && { body: JSON.stringify(json) }),
   })
   const text = JSON.stringify([...response.headers]) + (await response.text())

@@ -12,6 +12,7 @@ import { makeCertificate, tlsFlags } from '../../support/certificate.ts'
 import { dataOf, hasCommand, parseDigOutput, type DigResult } from '../../support/dig.ts'
 import { portIn } from '../../support/dot-doh-client.ts'
 import { canIsolateNetwork } from '../../support/isolated-network.ts'
+import { UNPACKED } from '../../support/recipe.ts'
 import { eventually, makeDirectory, runCairn, TestServer } from '../../support/server.ts'
 
 const SERVER = '203.0.113.1'
@@ -234,7 +235,11 @@ describe.skipIf(!canIsolateNetwork('dig', 'openssl'))('with a public address', (
     {
       title: 'CoreDNS',
       config: 'nacos:5353 {\n  forward . 10.7.0.1\n}\n',
-      command: ['coredns', '-conf', 'resolver.conf'],
+      command: [
+        hasCommand('coredns') ? 'coredns' : join(UNPACKED, 'usr/bin/coredns'),
+        '-conf',
+        'resolver.conf',
+      ],
     },
   ]) {
     const [program = ''] = command

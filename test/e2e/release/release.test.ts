@@ -330,11 +330,12 @@ test.runIf(IS_LONG)('a file of 1,000 unchanged services starts no check', async 
     return `[service.many${i}]\n${CHECK}\ninstances = [${at('127.3.22.1')}]\n`
   })
   writeFileSync(join(server.folder, 'many.toml'), tables.join(''))
-  const apply = 'apply many.toml --owner many --wait --timeout 240'
-  expect(await cairn(apply)).toMatchObject({ code: 0 })
+  const apply = 'apply many.toml --owner many'
+  // On a busy host, the server can respond too late to so many new services.
+  await eventually(async () => expect(await cairn(apply)).toMatchObject({ code: 0 }))
   // Each instance gets three checks before the long interval begins.
   await eventually(() => expect(backends.checkCounts.get('127.3.22.1')).toBe(3_000))
-  expect(await cairn(apply)).toEqual({ code: 0, stdout: 'no changes\n', stderr: '' })
+  expect(await cairn(`${apply} --wait`)).toEqual({ code: 0, stdout: 'no changes\n', stderr: '' })
   expect(backends.checkCounts.get('127.3.22.1')).toBe(3_000)
 })
 

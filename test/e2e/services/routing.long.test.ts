@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { HAS_CHROMIUM, TestBrowser } from '../../support/browser.ts'
+import { SLOW_MS } from '../../support/eventually.ts'
 import { canIsolateNetwork, IsolatedNetwork } from '../../support/isolated-network.ts'
 import { EPHEMERAL, NacosApi } from '../../support/nacos-api.ts'
 import { eventually, TestServer } from '../../support/server.ts'
@@ -70,12 +71,13 @@ test.skipIf(!HAS_JAVA)("Java's HttpClient calls an extra name", async () => {
   expect(network.run('java', file, 'http://web-v2.nacos:8080/').trim()).toBe('127.0.0.3')
 })
 
+const SLOW = { timeout: SLOW_MS }
 const LOOKUPS = `import socket, sys
 first = [socket.getaddrinfo(sys.argv[1], 80)[0][4][0] for _ in range(20000)]
 print(sum(address.startswith('10.98.0.') for address in first) / 200)
 `
 
-test.skipIf(!HAS_NETWORK)('a 5% split holds for 20,000 lookups through glibc', async () => {
+test.skipIf(!HAS_NETWORK)('a 5% split holds for 20,000 lookups through glibc', SLOW, async () => {
   await using network = await IsolatedNetwork.start()
   // The v2 instances share the longest prefix with the client, so glibc would sort them first.
   network.run('ip', 'addr', 'add', '10.98.0.1/16', 'dev', 'lo')

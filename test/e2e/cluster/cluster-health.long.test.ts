@@ -30,7 +30,8 @@ async function etcdctl({ url }: EtcdProcess, args: string, input = ''): Promise<
   const running = promisify(execFile)('etcdctl', [`--endpoints=${url}`, ...args.split(' ')], {
     env,
   })
-  running.child.stdin?.end(input)
+  // A command that reads no input may have exited already. Its exit code tells of any failure.
+  running.child.stdin?.on('error', () => {}).end(input)
   return (await running).stdout
 }
 

@@ -38,7 +38,13 @@ export const HOST_NOUN: CommandUsage<HostVerb, HostFlag> = defineCommand({
     undrain: {
       synopsis: 'HOST',
       summary: 'end your drain of a host; an instance with its own drain stays drained',
-      flags: { ...UNDRAIN_FLAGS, ...GUARD_FLAGS },
+      flags: {
+        ...UNDRAIN_FLAGS,
+        wait: switchFlag(
+          'wait until what was healthy before the drain is healthy again; only warn of the rest',
+        ),
+        ...GUARD_FLAGS,
+      },
     },
   },
   notes: [

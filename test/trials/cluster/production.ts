@@ -23,9 +23,9 @@ function on(name: string, script: string): string {
   return machines.do(name, `set -e; exec 2>&1; cd /root\n${script}`)
 }
 
-/** Removes what differs between runs: numbers, passwords and the widths of columns. */
+/** Removes what differs between runs: numbers, IDs, passwords and the widths of columns. */
 function normalize(output: string): string {
-  return output.replaceAll(/password of .*|\d+|\s+/g, '')
+  return output.replaceAll(/password of .*|-\w+\.backup|\d+|\s+/g, '')
 }
 
 function follow(script: string, shown: string): void {

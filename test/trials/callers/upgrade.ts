@@ -23,7 +23,7 @@ const members = new Map<string, TestServer>()
 
 async function startMember(name: string, command?: string, home?: string): Promise<TestServer> {
   const flags = [...cluster.flagsOf(name), ...(name === 'a' ? SERVER_FLAGS : ['--health.checks'])]
-  const server = await TestServer.start({ command, flags }, home)
+  const server = await TestServer.start({ command, flags, hasGrace: true }, home)
   await operate(server, `health --wait 90 --dns.port=${server.dns}`, command)
   members.set(name, server)
   return server

@@ -191,8 +191,7 @@ export async function restartClient(site: ChoreSite, client: Client): Promise<vo
     await drain(site, client)
     await site.stopProgram(client)
     await startTomcat(site)
-    await site.judge.expect('orders', site.instances.tomcat)
-    return
+    return undrain(site, client)
   }
   // A caller that is stopped sends no requests.
   using _ = site.judge.excuse([client])

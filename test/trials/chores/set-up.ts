@@ -41,6 +41,8 @@ function formCluster(site: ChoreSite): void {
     '192.0.2.1': `${APP}:5353`,
   })
   site.write('a', 'etc/cairn/conf.d/transfers.toml', transfers)
+  // No caller here keeps an address for long, and the grace would only hide a late one.
+  site.write('a', 'etc/cairn/conf.d/grace.toml', '[dns]\ngrace = "0s"\n')
   site.do('a', `echo nameserver ${site.upstream} >/etc/resolv.conf`)
   site.enter('a', manual.readBlock('install/packages', '10-network.toml'))
   runBlock(site, manual.readBlock('operations/cluster', 'cairn cluster init'))

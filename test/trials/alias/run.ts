@@ -104,13 +104,13 @@ sh(`named-compilezone -i local -o compiled.zone ${APEX} export.zone`)
 for (const file of ['export.zone', 'compiled.zone']) {
   cairn(`record delete ${APEX} ALIAS`)
   assert.equal(dig(CAIRN, 'A'), STATIC)
-  cairn(`record import ${file}`)
+  cairn(`record import ${file} --force`)
   assert.equal(dig(CAIRN, 'A'), B)
 }
 logStep('BIND reads the export, and both its output and the export restore the ALIAS')
 
 await switchTo(old)
-assert.equal(dig(CAIRN, 'A'), /\b0\.9\./.test(cairn('--version')) ? STATIC : B)
+assert.equal(dig(CAIRN, 'A'), B)
 expectOtherRecords(CAIRN)
 cairn(`record add ${APEX} CAA '0 issue "ca.example"'`)
 await expectStaticOnSecondaries()

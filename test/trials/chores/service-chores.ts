@@ -139,7 +139,7 @@ export const SERVICE_CHORES: readonly Chore[] = [
     slip: {
       name: 'draining the stable version instead of the canary',
       affects: SPLIT_CALLERS,
-      cause: /the remaining instances would have no healthy instance/,
+      cause: /orders\.nacos would have no healthy instance/,
       async make(site) {
         await startCanary(site)
         await rollBack(site)

@@ -31,11 +31,11 @@ const FILES = {
     [dns]
     port = 53
     warm_up = "0s"
-    grace = "0s"
     secondaries = ${JSON.stringify(Object.values(SECONDARIES))}
     namespace_networks.prod = ["${INSIDER}/32"]`,
   'services.toml': `[service.shop]
     instances = ["${A}:6379", "${B}:6379"]
+    grace = 0
     check = { type = "tcp", interval = "1s" }
     [service.db]
     instances = ["${A}:6379", "${B}:6379"]

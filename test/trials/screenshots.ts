@@ -8,7 +8,10 @@ import { HANG_MS, runCairn, TestServer } from '../support/server.ts'
 const SERVICES = ['cart', 'catalog', 'gateway', 'inventory', 'payments', 'search', 'shipping']
 const WEIGHTS = [2, 2, 2, 2, 2, 1, 1]
 
-await using server = await TestServer.start({ flags: ['--access.allow-unauthenticated=false'] })
+await using server = await TestServer.start({
+  flags: ['--access.allow-unauthenticated=false'],
+  hasGrace: true,
+})
 const api = new NacosApi(server.url)
 const instance = (serviceName: string, ip: string, more: Record<string, string> = {}): string =>
   new URLSearchParams({ serviceName, ip, port: '8080', ephemeral: 'false', ...more }).toString()

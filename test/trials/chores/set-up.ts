@@ -41,7 +41,7 @@ function formCluster(site: ChoreSite): void {
     '192.0.2.1': `${APP}:5353`,
   })
   site.write('a', 'etc/cairn/conf.d/transfers.toml', transfers)
-  // No caller here keeps an address for long, and the grace would only hide a late one.
+  // The default grace would add 35 s to each drain, and so hide a caller that follows too late.
   site.write('a', 'etc/cairn/conf.d/grace.toml', '[dns]\ngrace = "0s"\n')
   site.do('a', `echo nameserver ${site.upstream} >/etc/resolv.conf`)
   site.enter('a', manual.readBlock('install/packages', '10-network.toml'))
